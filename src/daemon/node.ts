@@ -58,7 +58,9 @@ import { apart, logApart } from './library/apart.ts';
 import { asAuthor, checkedControl } from './library/checked-control.ts';
 import { readOptions } from './library/read-options.ts';
 import { type NodeRequest, requestOf } from './library/request.ts';
-import { watchValue } from './library/watch-value.ts';
+import { programWarner, type WarnProgram } from './library/warn-program.ts';
+import { type NodeWatch, watchOf } from './library/watch-value.ts';
+import { yielding } from './library/yielding.ts';
 import { type NodeLog, silentNodeLog } from './log.ts';
 import { logEvents } from './log-events.ts';
 import {
@@ -155,11 +157,8 @@ export interface StartedNode extends GroveNode {
   readonly settings: Required<GroveSettings>;
   /** Calls an operator method with the role `admin`, as `seedling-ctl` does. Never rejects. */
   readonly request: NodeRequest;
-  /**
-   * Calls back with this node's value of a param or secret at once, and after each change of it; `undefined` while there is none.
-   * Returns a function that stops the calls.
-   */
-  watch(name: string, callback: (value: string | undefined) => void): () => void;
+  /** Follows this node's values of a list of params and secrets, or its value of one. */
+  readonly watch: NodeWatch;
 }
 
 /** Throws `IdentityError`, `StoreError`, `ListenError` or `InspectorError`, each with a message that says what the operator can do, and `TypeError` for a wrong option. */
@@ -169,7 +168,9 @@ export async function startNode(given: NodeOptions): Promise<StartedNode> {
   shippedMigrations();
   const opened = new OpenParts();
   try {
-    return { ...(await openNode(options, opened)), close: () => opened.close() };
+    const node = await openNode(options, opened);
+    const { control, settings, request } = node;
+    return { ...node, ...yielding({ control, settings, request, close: () => opened.close() }) };
   } catch (error) {
     // The reason for the refusal matters more than an error while closing.
     const log = logApart(options.log ?? silentNodeLog);
@@ -216,7 +217,7 @@ async function openNode(options: NodeOptions, opened: OpenParts): Promise<Omit<S
   const instruments = await loadInspector(options);
   const isUnheard = options.log?.error == null && typeof options.failed !== 'function';
   const { operators, uptimeSeconds, inspectedBy, ...node } = assemble(
-    { ...options, log, byDefault, appsKey, warnings, opened, isUnheard },
+    { ...options, log, byDefault, appsKey, warnings, opened, isUnheard, warn: programWarner(options, log) },
     keeping,
     endpoint,
     createNodeSigner(identity),
@@ -285,6 +286,7 @@ function assemble(
     readonly appsKey: AppsKey;
     readonly warnings: RecentWarnings;
     readonly opened: OpenParts;
+    readonly warn: WarnProgram;
     /** The program has given neither a `log` for errors nor `failed`. */
     readonly isUnheard: boolean;
   },
@@ -481,7 +483,7 @@ function assemble(
     control,
     settings: settingsOf(control, asAuthor),
     request: requestOf(operators, opened),
-    watch: (name, callback) => watchValue(system, name, callback),
+    watch: watchOf(sources, options.warn),
     endpoint,
     system,
     operators,

@@ -1,52 +1,145 @@
-/** `node.watch`: follows this node's value of one param or secret. */
+/** `node.watch`: follows this node's value of one param or secret, or its values of several from one version. */
 import { type NodeSystem, whenStoreFails } from '../../../actors/index.ts';
 import { isName, isSealed, nameRule, readableValues, typedName } from '../../protocol/index.ts';
-import { currentPayload } from '../control/grove-view.ts';
+import type { ControlSources } from '../control/control-sources.ts';
+import { ownPayload } from '../control/own-values.ts';
 import { apart } from './apart.ts';
+import type { WarnProgram } from './warn-program.ts';
 
-// i[impl library.watch]
-/** Follows the supervisor's standing and not the events, because a new beginning may find a version that no event has announced. */
-export function watchValue(system: NodeSystem, name: string, callback: (value: string | undefined) => void) {
-  if (typeof name !== 'string' || !isName(typedName(name)) || typeof callback !== 'function')
-    throw new TypeError(`watch takes a name and a function. A name is ${nameRule}`);
-  const tell = apart(callback);
-  const read = () =>
-    whenStoreFails(
-      () => readValue(system, typedName(name)),
-      () => null,
+/** Both forms return a function that stops the calls. */
+export interface NodeWatch {
+  /**
+   * Calls back with this node's values of one version together, after each version that changes any of them. The first call
+   * waits until the node has a grove and can open the listed secrets, and never comes before `watch` has returned.
+   */
+  <Name extends string>(
+    names: readonly Name[],
+    callback: (values: Record<Name, string | undefined>) => void,
+  ): () => void;
+  /** Calls back with this node's value of a param or secret at once, and after each change of it; `undefined` while there is none. */
+  (name: string, callback: (value: string | undefined) => void): () => void;
+}
+
+type Parts = Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint'>;
+/** In the order of the names. Undefined: the node has no such value. */
+type Values = readonly (string | undefined)[];
+
+/** A key that is only late comes within seconds. */
+const unopenedMsMax = 60_000;
+
+// i[impl library.watch] i[impl library.watch-list]
+export function watchOf(parts: Parts, warn: WarnProgram): NodeWatch {
+  return (wanted: string | readonly string[], callback: (given: never) => void) => {
+    const names: readonly string[] = Array.isArray(wanted) ? [...wanted] : [wanted];
+    const isNamed = names.every((name) => typeof name === 'string' && isName(typedName(name)));
+    if (!isNamed || typeof callback !== 'function')
+      throw new TypeError(`watch takes a name or a list of names, and a function. A name is ${nameRule}`);
+    const tell = apart(callback as (given: unknown) => void);
+    if (typeof wanted === 'string') {
+      const watcher = follow(parts, names, ([value]) => tell(value));
+      watcher.tellNow();
+      return watcher.stop;
+    }
+    const watcher = follow(
+      parts,
+      names,
+      (values) => tell(Object.fromEntries(names.map((name, index) => [name, values[index]]))),
+      unopenedWarnings(parts, warn),
     );
-  const first = read();
-  /** The standing that `last` was read from. */
-  let seen = first === null ? undefined : system.standing;
-  let last = first ?? undefined;
-
-  function look(): void {
-    const { standing, rejoinRoute, changing } = system.supervisor.getSnapshot().context;
-    // A node that heals or changes its grove has lost its values only for a moment.
-    const isBehind = (standing?.version.seq ?? 0) < (seen?.version.seq ?? 0);
-    if (standing === seen || (isBehind && (rejoinRoute ?? changing) != null)) return;
-    const value = read();
-    if (value !== null) seen = standing;
-    if (value === null || value === last) return;
-    last = value;
-    tell(value);
-  }
-
-  // `createGroveSystem` reports a failure of the supervisor.
-  const subscription = system.supervisor.subscribe({ next: look, error: () => {} });
-  const forget = system.noteWatched([typedName(name)]);
-  tell(last);
-  return () => {
-    subscription.unsubscribe();
-    forget();
+    // Jest's fake timers replace `queueMicrotask`, and leave promises alone.
+    void Promise.resolve().then(watcher.look);
+    return watcher.stop;
   };
 }
 
-/** Undefined when the node has no such value. Null when it cannot tell now: the payload is unreadable, or the secret's key is late. */
-function readValue(system: NodeSystem, name: string): string | undefined | null {
-  const payload = currentPayload({ system });
-  if (payload === null) return system.standing === null ? undefined : null;
-  const { ownFingerprint } = system.supervisor.getSnapshot().context.input;
-  const value = readableValues(payload, ownFingerprint).get(name);
-  return value !== undefined && isSealed(value) ? system.openSecret(payload, value) : value?.value;
+/**
+ * Follows the supervisor's standing and not the events, because a new beginning may find a version that no event has announced.
+ * `noteUnopened` gets the names of the secrets that keep the values back.
+ */
+function follow(
+  parts: Parts,
+  givenNames: readonly string[],
+  tell: (values: Values) => void,
+  noteUnopened: (names: readonly string[]) => void = () => {},
+) {
+  const { system } = parts;
+  const names = givenNames.map(typedName);
+  /** The standing that `last` was read from. It begins as that of a node without a grove, so the first values wait for one. */
+  let seen: NodeSystem['standing'] = null;
+  let last: Values | null = null;
+  let isStopped = false;
+
+  function look(): void {
+    const { status, context } = system.supervisor.getSnapshot();
+    const { standing, rejoinRoute, changing } = context;
+    // A node that heals or changes its grove has lost its values only for a moment.
+    const isBehind = (standing?.version.seq ?? 0) < (seen?.version.seq ?? 0);
+    if (isStopped || (isBehind && (rejoinRoute ?? changing) != null)) return;
+    if (standing === null) noteUnopened([]);
+    if (standing === seen) return;
+    const values = readValues(parts, names);
+    if (values === null) return;
+    if (status === 'active') noteUnopened(names.filter((_name, index) => values[index] === null));
+    if (!values.every((value) => value !== null)) return;
+    seen = standing;
+    if (last?.every((value, index) => value === values[index])) return;
+    last = values;
+    tell(values);
+  }
+
+  /** Tells the values, or `undefined` for each where they cannot be told yet. */
+  function tellNow(): void {
+    look();
+    if (last !== null) return;
+    last = names.map(() => undefined);
+    tell(last);
+  }
+
+  // Before the subscription, because the report may pass through the supervisor, and no callback may come from here.
+  const forget = system.noteWatched(names);
+  // A timer must not keep the process of a closed node alive. `createGroveSystem` reports a failure of the supervisor.
+  const end = () => noteUnopened([]);
+  const subscription = system.supervisor.subscribe({ next: look, error: end, complete: end });
+  const stop = () => {
+    isStopped = true;
+    subscription.unsubscribe();
+    forget();
+    end();
+  };
+  return { look, tellNow, stop };
+}
+
+/** Null for a secret whose key is late, and in place of the list when the payload is unreadable. */
+function readValues(parts: Parts, names: readonly string[]): readonly (string | undefined | null)[] | null {
+  const { system, ownFingerprint } = parts;
+  const payload = whenStoreFails(
+    () => ownPayload(parts),
+    () => null,
+  );
+  if (payload === null) return system.standing === null ? names.map(() => undefined) : null;
+  const values = readableValues(payload, ownFingerprint);
+  return names.map((name) => {
+    const value = values.get(name);
+    return value !== undefined && isSealed(value) ? system.openSecret(payload, value) : value?.value;
+  });
+}
+
+/** Returns a function that takes the secrets that do not open now. Each is named once, when that has lasted for a minute. */
+function unopenedWarnings({ clock }: Parts, warn: WarnProgram): (names: readonly string[]) => void {
+  const timers = new Map<string, unknown>();
+  return (names) => {
+    for (const [name, timer] of timers) {
+      if (names.includes(name)) continue;
+      clock.clearTimeout(timer);
+      timers.delete(name);
+    }
+    for (const name of names) {
+      const message = `this node has had no key to the secret ${name} for a minute, so a watcher waits: see \`seedling-ctl status\` on the leader`;
+      if (!timers.has(name))
+        timers.set(
+          name,
+          clock.setTimeout(() => warn(message, { secret: name }), unopenedMsMax),
+        );
+    }
+  };
 }

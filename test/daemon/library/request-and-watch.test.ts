@@ -2,14 +2,27 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { createWebSocketInspector } from '@statelyai/inspect';
+import Database from 'better-sqlite3';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
-import { expectToFollow, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';
+import {
+  codesOf,
+  expectToFollow,
+  groveOf,
+  type OperatedNode,
+  operatedNode,
+  restarted,
+} from '../secret-nodes.ts';
 
 function watched(node: OperatedNode, name: string) {
   const seen: unknown[] = [];
   return { seen, stop: node.watch(name, (value) => seen.push(value)) };
+}
+
+function watchedTogether(node: OperatedNode, ...names: string[]) {
+  const seen: unknown[] = [];
+  return { seen, stop: node.watch(names, (values) => seen.push(values)) };
 }
 
 // i[verify library.request]
@@ -69,6 +82,169 @@ it('compares a secret decrypted, and keeps its last value while the key is late'
   await leader.run('set', 'other', 'value');
   expect(seen).toEqual(['hunter2', 'hunter3']);
 });
+
+// i[verify library.watch-list]
+it('calls a list back only in a grove, after watch has returned, and not once it is stopped', async () => {
+  const node = await operatedNode();
+  const early = watchedTogether(node, 'host', 'port');
+  await node.request('/grove/status');
+  expect(early.seen).toEqual([]);
+  await node.request('/grove/init', { label: 'office' });
+  const [late, stopped] = [watchedTogether(node, 'host'), watchedTogether(node, 'host')];
+  stopped.stop();
+  expect(late.seen).toEqual([]);
+  const set = [
+    { name: 'host', value: 'db-1' },
+    { name: 'port', value: '5432' },
+  ];
+  await node.request('/grove/params/apply', { set });
+  await node.request('/grove/params/set', { name: 'other', value: 'value' });
+  expect(early.seen).toStrictEqual([
+    { host: undefined, port: undefined },
+    { host: 'db-1', port: '5432' },
+  ]);
+  expect([late.seen, stopped.seen]).toStrictEqual([[{ host: undefined }, { host: 'db-1' }], []]);
+  expect(() => node.watch(['host', 80] as never, () => {})).toThrow('a name or a list of names');
+});
+
+// i[verify library.watch-list]
+it('keeps all values of a list while a key is late, and names that secret after a minute', async () => {
+  const warn = vi.fn();
+  const node = await operatedNode({ log: { debug: () => {}, info: () => {}, warn, error: () => {} } });
+  await node.request('/grove/init', { label: 'office' });
+  const publish = (host: string) =>
+    node.request('/grove/params/apply', {
+      set: [
+        { name: 'host', value: host },
+        { name: 'token', value: `of-${host}`, kind: 'password', for_all: true },
+      ],
+    });
+  await publish('db-1');
+  const running = watchedTogether(node, 'host', 'token');
+  await node.request('/grove/status');
+  const late = vi.spyOn(node.system, 'openSecret').mockReturnValue(null);
+  const [set, cleared] = [vi.spyOn(systemClock, 'setTimeout'), vi.spyOn(systemClock, 'clearTimeout')];
+  onTestFinished(() => void vi.restoreAllMocks());
+  const lastMinute = () => {
+    const index = set.mock.calls.findLastIndex(([, delayMs]) => delayMs === 60_000);
+    return { pass: set.mock.calls[index]?.[0], timer: set.mock.results[index]?.value };
+  };
+  await publish('db-2');
+  const starting = watchedTogether(node, 'host', 'token');
+  await Promise.resolve();
+  const minute = lastMinute();
+  expect([running.seen.length, starting.seen, warn.mock.calls]).toEqual([1, [], []]);
+  minute.pass?.();
+  expect(warn.mock.calls).toEqual([[{ secret: 'token' }, expect.stringContaining('the secret token')]]);
+
+  late.mockRestore();
+  await node.request('/grove/params/set', { name: 'other', value: 'value' });
+  const second = { host: 'db-2', token: 'of-db-2' };
+  expect([running.seen, starting.seen]).toEqual([[{ host: 'db-1', token: 'of-db-1' }, second], [second]]);
+  expect(cleared.mock.calls.some(([timer]) => timer === minute.timer)).toBe(true);
+
+  vi.spyOn(node.system, 'openSecret').mockReturnValue(null);
+  watchedTogether(node, 'token');
+  await Promise.resolve();
+  const { timer } = lastMinute();
+  await node.close();
+  expect(cleared.mock.calls.some(([one]) => one === timer)).toBe(true);
+});
+
+// g[verify levels.removal]
+it('gives a revoked node the values that it had in every read, also after a restart', async () => {
+  const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  await leader.run('group', 'add', 'staging', 'site');
+  for (const [prefix, ...level] of [['production'], ['staging', '--on', 'staging']]) {
+    await leader.run('set', 'host', `${prefix}-db`, ...level);
+    await leader.run('set', 'token', `${prefix}-token`, '--kind', 'password', '--force', ...level);
+  }
+  await expectToFollow(leader, member);
+  const running = watched(member, 'host');
+  await leader.run('revoke', 'site', '--force');
+  await expect.poll(() => codesOf(member), { timeout: 30_000 }).toContain('revoked');
+  const { current_seq: removal } = await member.json('grove', 'status');
+
+  async function expectKept(node: OperatedNode): Promise<void> {
+    const values = await new Promise((ready) => node.watch(['host', 'token'], ready));
+    expect(values).toEqual({ host: 'staging-db', token: 'staging-token' });
+    expect(node.settings.secret('token')).toEqual({ ok: true, value: 'staging-token' });
+    for (const { value } of [node.control.params(), node.settings.params()] as { value?: unknown }[])
+      expect(value).toMatchObject([{ value: 'staging-db', group: 'staging' }, { group: 'staging' }]);
+    expect(await node.run('get', 'host')).toContain('staging-db');
+    expect(await node.run('get', 'host', '--seq', String(removal))).toContain('staging-db');
+  }
+  await expectKept(member);
+  const again = await restarted(member);
+  await expectKept(again);
+  expect(running.seen).toEqual(['staging-db']);
+
+  // A full disk makes a node delete its history.
+  await again.close();
+  const database = new Database(`${again.dataDir}/grove.db`);
+  database.prepare('DELETE FROM grove_versions WHERE seq < ?').run(removal);
+  database.close();
+  expect(watched(await restarted(again), 'host').seen).toEqual(['staging-db']);
+});
+
+// i[verify library.yields]
+it('lets the event loop turn in every asynchronous function, also for a refusal and after close', async () => {
+  const [node] = (await groveOf()) as [OperatedNode];
+  const calls: Record<string, () => Promise<unknown>> = {
+    change: () => node.request('/grove/params/set', { name: 'motd', value: 'hi' }),
+    read: () => node.request('/grove/status'),
+    refusal: () => node.request('/events/subscribe' as never),
+    misshapen: () => node.settings.set(80 as never, undefined as never),
+    trial: () => node.settings.trial(),
+    history: () => node.control.history({}),
+    nested: () => node.control.apps.diff('shop'),
+    close: () => node.close(),
+    closeAgain: () => node.close(),
+    afterClose: () => node.request('/grove/status'),
+  };
+  for (const [name, call] of Object.entries(calls)) {
+    const turned = vi.fn();
+    setImmediate(turned);
+    await call();
+    expect(turned, name).toHaveBeenCalled();
+  }
+});
+
+// i[verify library.status] g[verify healing.leader]
+it.each(['SQLITE_IOERR_READ', 'SQLITE_CORRUPT'])(
+  'answers with the problem, and advises no restore, whichever read of the status meets a passing %s',
+  async (code) => {
+    const [leader] = (await groveOf('site')) as [OperatedNode];
+    const database = new Database(':memory:');
+    const statements = Object.getPrototypeOf(database.prepare('SELECT 1'));
+    database.close();
+    onTestFinished(() => void vi.restoreAllMocks());
+    let [reads, soundReads] = [0, Number.POSITIVE_INFINITY];
+    for (const name of ['get', 'all']) {
+      const read = statements[name];
+      vi.spyOn(statements, name).mockImplementation(function (this: unknown, ...given: unknown[]) {
+        reads += 1;
+        if (reads > soundReads) throw new Database.SqliteError('a read failed', code);
+        return read.apply(this, given);
+      });
+    }
+    // The first status fills caches.
+    leader.control.status();
+    reads = 0;
+    leader.control.status();
+    // The last read fails first, because the store remembers a failure.
+    for (soundReads = reads - 1; soundReads >= 0; soundReads -= 1) {
+      reads = 0;
+      const status = leader.control.status();
+      expect(status).toMatchObject({ is_member: true, members_count: 2 });
+      expect(status.problems.map(({ code }) => code)).toContain('store-unreadable');
+      expect(JSON.stringify(status.problems)).not.toMatch(/restore|backup/);
+    }
+    vi.restoreAllMocks();
+    await expect.poll(() => codesOf(leader), { timeout: 30_000 }).not.toContain('store-unreadable');
+    expect(codesOf(leader)).not.toContain('store-damaged');
+  },
+);
 
 // i[verify library.callbacks]
 it('throws the errors of inspect, log and watch from a timer, and goes on', async () => {

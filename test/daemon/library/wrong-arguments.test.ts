@@ -9,7 +9,7 @@ import type { GroveCommand } from '../../../src/operator/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
 import { temporaryDirectory } from '../../cli/ctl.ts';
 import { isLongRun } from '../../long-run.ts';
-import { groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';
+import { codesOf, groveOf, type OperatedNode, operatedNode, payloadOf } from '../secret-nodes.ts';
 
 const me = { kind: 'program', id: 'test', display: 'test' };
 const tried = { name: 'motd', kind: 'text', value: 'hi' };
@@ -137,6 +137,7 @@ function rightCalls(fp: string, directory: string): Call[] {
     ['settings.set', { name: 'motd', value: 'hi', on: fp }, me],
     ['request', '/grove/params/set', { name: 'motd', value: 'hi', on: fp }, me],
     ['watch', 'motd', () => {}],
+    ['watch', ['motd', 'token'], () => {}],
   ];
 }
 
@@ -246,6 +247,43 @@ it.each([
   expect(await node.control.execute({ type: 'change', change, ...rest } as never, me)).toMatchObject({
     ok: true,
   });
+});
+
+// i[verify library.flags]
+it("takes the text 'false' for false in a flag, and for a text everywhere else", async () => {
+  const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  const execute = (change: object, rest = {}) =>
+    leader.control.execute({ type: 'change', change, ...rest } as never, me);
+  const twin = { kind: 'invite', member: { fp: 'ab'.repeat(32), label: 'site' }, replace: 'false' };
+  expect(await execute(twin, { force: true })).toMatchObject({ ok: false });
+  expect(twin.replace).toBe('false');
+  const secret = { kind: 'secret', name: 'token', secretKind: 'password', for: null };
+  await execute({ ...secret, for: [leader.fingerprint] }, { secretValue: 'a' });
+  await execute({ ...secret, keepsReaders: 'false' }, { secretValue: 'b', force: true });
+  expect(await leader.control.execute({ type: 'leave', force: 'false' } as never, me)).toMatchObject({
+    ok: false,
+  });
+  const newcomers = [{ fp: 'cd'.repeat(32), wanted: 'guest', isNumbered: 'false' }];
+  await execute({ kind: 'enrol', newcomers }, { force: true });
+  await execute({ kind: 'standby', add: 'false', fp: member.fingerprint }, { force: true });
+  await execute({ kind: 'retry', scope: { app: 'shop', restart: 'false' } }, { force: true });
+  const tryOn = { members: [member.fingerprint], bakeSeconds: 60, promotes: 'false' };
+  await execute({ kind: 'settings', set: [{ ...tried, value: 'false' }], tryOn }, { force: true });
+  const { members, secrets, standby = [], retries, trial } = payloadOf(leader);
+  expect(members.map(({ label }) => label).sort()).toEqual(['guest', 'office', 'site']);
+  expect(secrets.find(({ name }) => name === 'token')).not.toHaveProperty('for');
+  expect([standby, retries?.map(({ restart }) => restart)]).toEqual([[], [undefined]]);
+  expect(trial?.set).toMatchObject([{ value: 'false' }]);
+});
+
+// i[verify library.arguments]
+it('holds an app for a time that has a fraction', async () => {
+  const node = await operatedNode();
+  const definition = appDefinitionSchema.parse({ app: 'shop', on_change: { command: ['true'] } });
+  await node.control.apps.ask('shop', { what: 'apply', definition }, me);
+  const hold = { what: 'hold', lastGood: false, forMs: 3_600_000 / 7 } as const;
+  expect(await node.control.apps.ask('shop', hold, me)).toMatchObject({ ok: true });
+  expect(codesOf(node)).toContain('app-held');
 });
 
 // i[verify library.arguments]
