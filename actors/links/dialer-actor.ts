@@ -17,7 +17,15 @@ export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
           const reached = parseNamedAddress(address) === null ? {} : { reached: link.address };
           tell({ type: 'address.connected', linkId: link.id, address, ...reached });
         }),
-        failed: ({ kind, code, detail }) => tell({ type: 'address.failed', address, kind, code, detail }),
+        failed: ({ kind, code, detail, isOwnAddress }) =>
+          tell({
+            type: 'address.failed',
+            address,
+            kind,
+            code,
+            detail,
+            ...(isOwnAddress && { isOwnAddress }),
+          }),
       },
     );
   });

@@ -78,9 +78,9 @@ export const dialAttemptMachine = setup({
     }),
     noteFailure: enqueueActions(({ context, event, enqueue }) => {
       if (event.type !== 'address.failed') return;
-      const { address, kind, code, detail } = event;
-      enqueue.assign({ failures: [...context.failures, { address, kind, code, detail }] });
-      enqueue.stopChild(childId(address));
+      const { type: _type, ...failure } = event;
+      enqueue.assign({ failures: [...context.failures, failure] });
+      enqueue.stopChild(childId(failure.address));
     }),
     noteWinner: enqueueActions(({ context, event, enqueue }) => {
       if (event.type !== 'address.connected') return;

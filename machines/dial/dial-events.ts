@@ -13,6 +13,8 @@ export interface AddressFailure {
   readonly code: number | null;
   /** A printable error message with the operator's next step. */
   readonly detail: string;
+  /** This node itself answered. */
+  readonly isOwnAddress?: true;
 }
 
 // Supervisor and links → dial loop.

@@ -19,6 +19,7 @@ export interface JoinFailure {
   readonly detail: string;
   /** The number of a version that does not list this node, where the member has named one. */
   readonly seq?: number;
+  readonly isOwnAddress?: true;
 }
 
 interface FailedJoin {
@@ -81,6 +82,8 @@ export function joinRefusal(join: FailedJoin): Refusal {
   if (has('created_in_future')) {
     return named('requirements_invalid', has('created_in_future')?.detail ?? '');
   }
+  const own = join.failures.find(({ isOwnAddress }) => isOwnAddress);
+  if (own !== undefined) return named('not_found', `${own.detail}. Then ask for a new invite`);
   if (has('wrong_fingerprint')) {
     return named(
       'not_found',
@@ -111,8 +114,8 @@ export function saysRemoved({ details }: Refusal, listedSeq: number): boolean {
   );
 }
 
-export function failureOfDial({ address, kind, code, detail }: AddressFailure): JoinFailure {
-  return { address, kind: code === null ? kind : closeCodeName(code), detail };
+export function failureOfDial({ kind, code, ...failure }: AddressFailure): JoinFailure {
+  return { ...failure, kind: code === null ? kind : closeCodeName(code) };
 }
 
 /** The failure of an address whose node accepted the link, which then closed. */

@@ -27,9 +27,13 @@ export class OperatorError extends Error {
 /** A node answered at the address, but does not offer the protocol that was asked for. */
 export class NotOfferedError extends OperatorError {}
 
+/** The node that dialled has answered itself. */
+export class OwnAddressError extends OperatorError {}
+
 const detailCharactersMax = 256;
 
 export function dialError(address: string, failure: DialFailure): OperatorError {
+  if (failure.isOwnAddress) return new OwnAddressError('wrong_fingerprint', failure.detail);
   const detail = printable(failure.detail, detailCharactersMax);
   if (failure.kind === 'wrong_fingerprint') {
     return new OperatorError('wrong_fingerprint', `${address} is not the node that was expected: ${detail}`);

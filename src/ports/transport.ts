@@ -93,6 +93,8 @@ export interface DialFailure {
   readonly detail: string;
   /** Present when a peer ended the handshake because it does not offer the protocol that was asked for. */
   readonly isNotOffered?: true;
+  /** Present with `wrong_fingerprint` when the dialling node itself answered. */
+  readonly isOwnAddress?: true;
 }
 
 export interface DialHandler {

@@ -280,7 +280,10 @@ class Dial {
     }
     if (target.fingerprint !== null && target.fingerprint !== fingerprint) {
       const detail = `${target.address} answered with the fingerprint ${fingerprint}, not ${printable(target.fingerprint, 64)}`;
-      attempt.failure = { kind: 'wrong_fingerprint', code: null, detail };
+      const isOwn = fingerprint === this.#core.identity.fingerprint;
+      attempt.failure = isOwn
+        ? ownAddress(target.address)
+        : { kind: 'wrong_fingerprint', code: null, detail };
       connection.closeNow(closeCodes.unauthorised, 'another fingerprint was expected');
       return;
     }
@@ -303,6 +306,12 @@ class Dial {
  */
 function isAnswer({ name }: Route, { kind }: DialFailure): boolean {
   return kind === 'wrong_fingerprint' || kind === 'refused' || (kind === 'tls' && name === 'quic');
+}
+
+// t[impl dial.own-address]
+function ownAddress(address: string): DialFailure {
+  const detail = `${address} is this node's own address, so it dialled itself. Containers on different hosts often have the same one: start the other node with \`--advertise ADDRESS\` (SEEDLING_ADVERTISE), an address at which this node reaches it`;
+  return { kind: 'wrong_fingerprint', code: null, detail, isOwnAddress: true };
 }
 
 function invalidAddress(text: string): DialFailure {

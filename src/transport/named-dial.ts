@@ -145,6 +145,7 @@ function mostInformative(failures: readonly DialFailure[]): DialFailure {
     kind: answered?.kind ?? 'unreachable',
     code: answered?.code ?? null,
     ...notOfferedIn(failures),
+    ...(answered?.isOwnAddress && { isOwnAddress: true }),
     detail,
   };
 }

@@ -6,7 +6,12 @@ import { DefaultListening } from '../../src/daemon/default-listening.ts';
 import type { AskingNode } from '../../src/daemon/enrol-node.ts';
 import { startNode } from '../../src/daemon/node.ts';
 import { type NodeControl, refuse } from '../../src/operator/index.ts';
-import { assert, inviteFromParts } from '../../src/protocol/index.ts';
+import {
+  assert,
+  decodeEnrolmentToken,
+  encodeEnrolmentToken,
+  inviteFromParts,
+} from '../../src/protocol/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
@@ -39,6 +44,28 @@ describe('join with a token', () => {
     await expectToFollow(leader, site);
   });
 });
+
+// t[verify dial.own-address]
+it.each([{ tcp: false }, { quic: false }])(
+  'a node that has the address of its token or invite says so, and suspects no takeover: %j',
+  async (carriers) => {
+    const { leader, token } = await leaderWithToken();
+    const { invite } = await leader.json('invite', 'a'.repeat(64), 'site');
+    const read = decodeEnrolmentToken(token);
+    assert(read.ok, 'the token is valid');
+    const inviters = leader.listening.map((address) => ({ address, fingerprint: 'b'.repeat(64) }));
+    const throughHub = encodeEnrolmentToken({ ...read.value, invite: { ...read.value.invite, inviters } });
+    await leader.close();
+    const twin = await operatedNode({ listen: leader.listening, ...carriers });
+    for (const given of [token, throughHub, invite]) {
+      const { exitCode, stderr } = await twin.attempt('join', given);
+      expect(exitCode).not.toBe(0);
+      expect(stderr).toContain(`${leader.listening[0]} is this node's own address`);
+      expect(stderr).toContain('--advertise');
+      expect(stderr).not.toContain('takes over');
+    }
+  },
+);
 
 describe('a node without the setting listen', () => {
   function inviteAt(address: string) {

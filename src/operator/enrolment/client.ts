@@ -19,9 +19,10 @@ import {
   utf8Bytes,
 } from '../../protocol/index.ts';
 import type { Json, Refusal, Result } from '../../protocol/types.ts';
+import { dialableAddresses } from '../../transport/index.ts';
 import type { Endpoint } from '../../transport/types.ts';
 import { connectOver, parseAnswer } from '../client.ts';
-import { NotOfferedError, OperatorError } from '../operator-error.ts';
+import { NotOfferedError, OperatorError, OwnAddressError } from '../operator-error.ts';
 import { enrolmentLimits } from './limits.ts';
 import { passingAlpn } from './passing-member.ts';
 import { enrolMethod, enrolmentAlpn } from './server.ts';
@@ -73,7 +74,11 @@ export async function askToEnrol(options: AskOptions): Promise<Result<Enrolled, 
     if (outcome instanceof OperatorError) failures.push(outcome);
     else if (outcome !== null) return outcome;
   }
-  const why = `${failures.map(({ message }) => message).join('; ')}. ${leaderMayHaveChanged}`;
+  const isOwn = failures.length > 0 && failures.every((failure) => failure instanceof OwnAddressError);
+  const next = isOwn
+    ? 'Then run `seedling-ctl token create` again, because a token holds the addresses'
+    : leaderMayHaveChanged;
+  const why = `${failures.map(({ message }) => message).join('; ')}. ${next}`;
   const isSilent = failures.every(({ failure }) => failure === 'unreachable');
   return { ok: false, reason: { kind: 'later', message: isSilent ? `${why}. ${natWaysOut}` : why } };
 }
@@ -88,7 +93,9 @@ async function askLeader(address: string, options: AskOptions): Promise<Asked> {
     if (!(error instanceof OperatorError)) throw error;
     if (error.failure === 'unauthorized') return gateIsShut;
     const isNotOffered = error instanceof NotOfferedError;
-    if (isNotOffered && (await isLeaderAt(address, options))) return gateIsShut;
+    const answering = isNotOffered ? await whoIsAt(address, options) : error;
+    if (answering === 'leader') return gateIsShut;
+    if (answering instanceof OwnAddressError) return answering;
     if (!isNotOffered && error.failure !== 'wrong_fingerprint') return error;
     // A hub may have taken the address of a leader that has moved.
     const passed = await askMember(address, options);
@@ -105,6 +112,11 @@ async function askMember(address: string, options: AskOptions): Promise<Asked> {
     return answered && outcomeOf(answered, address, options);
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
+    // The check costs a handshake, which a machine on a metered line must not pay at each try.
+    const mayBeOwn =
+      error instanceof NotOfferedError && dialableAddresses(options.endpoint.listening).includes(address);
+    const answering = mayBeOwn ? await whoIsAt(address, options) : error;
+    if (answering instanceof OwnAddressError) return answering;
     const isShut = error instanceof NotOfferedError || error.failure === 'unauthorized';
     return isShut ? notPassedOn(address, noOffer) : error;
   }
@@ -132,14 +144,14 @@ function notPassedOn(address: string, why: string): OperatorError {
   return new OperatorError('lost', `the member at ${address} does not pass the request on: ${why}`);
 }
 
-/** A node without tokens ends the handshake before it proves its key, and another node may have taken the leader's address. */
-async function isLeaderAt(address: string, { endpoint, token }: AskOptions): Promise<boolean> {
+/** A node without tokens ends the handshake before it proves its key, and another node, or this one, may have the address. */
+async function whoIsAt(address: string, { endpoint, token }: AskOptions): Promise<'leader' | OperatorError> {
   try {
     (await connectOver({ endpoint, address, fingerprint: token.invite.leader_fp })).close();
-    return true;
+    return 'leader';
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
-    return error.failure === 'unauthorized';
+    return error.failure === 'unauthorized' ? 'leader' : error;
   }
 }
 
