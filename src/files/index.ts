@@ -15,7 +15,7 @@ export { errorCode, fileReason, writeReason } from './file-reason.ts';
 export { closeToGroup, isGroupVolume } from './group-volume.ts';
 export { dropPageCache } from './page-cache.ts';
 export { pidFileName, readPid, runningPid } from './pid-file.ts';
-export { expandHome, readBytes, readBytesUpTo, readTextFile } from './read-text.ts';
+export { expandHome, homeDirectory, readBytes, readBytesUpTo, readTextFile } from './read-text.ts';
 export {
   inDataDirectory,
   isLink,

@@ -3,6 +3,7 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { decodeText } from '../text/index.ts';
+import { isCode } from './durable-file.ts';
 import { fileReason } from './file-reason.ts';
 
 // i[impl text.home]
@@ -12,8 +13,23 @@ export function expandHome(
   environment: { readonly [name: string]: string | undefined },
 ): string {
   if (path !== '~' && !path.startsWith('~/')) return path;
-  const home = environment.HOME?.startsWith('/') ? environment.HOME : userInfo().homedir;
+  const home = homeDirectory(environment);
+  if (home === null)
+    throw new Error(
+      `${path} cannot be found, because this user has no home directory: set HOME, or give the full path`,
+    );
   return join(home, path.slice(2));
+}
+
+/** Null without `HOME` for a user id that has no account, as in a container. An empty `HOME` would mean the working directory. */
+export function homeDirectory({ HOME }: { readonly [name: string]: string | undefined }): string | null {
+  if (HOME?.startsWith('/')) return HOME;
+  try {
+    return userInfo().homedir || null;
+  } catch (error) {
+    if (isCode(error, 'ERR_SYSTEM_ERROR')) return null;
+    throw error;
+  }
 }
 
 /** A params file may name thousands of short files, so the buffer starts small. */

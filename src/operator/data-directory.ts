@@ -1,9 +1,8 @@
 /** Finds the data directory of the local node and reads the files that a command line needs from it. */
 
 import { existsSync } from 'node:fs';
-import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { fileReason, inDataDirectory, ownInterfaces, readBytes } from '../files/index.ts';
+import { fileReason, homeDirectory, inDataDirectory, ownInterfaces, readBytes } from '../files/index.ts';
 import { isFingerprint, parseAddress } from '../protocol/index.ts';
 import { OperatorError } from './operator-error.ts';
 import { isService, startService, serviceDirectory as systemDirectory } from './service.ts';
@@ -30,15 +29,23 @@ export function defaultDataDirectory(environment: Environment, userId: number | 
   // A file of variables that Windows saved leaves a carriage return at the end of each.
   const named = environment.SEEDLING_DATA_DIR?.replace(/\r$/, '');
   if (named !== undefined && named !== '') return named;
-  return userId === 0 ? systemDirectory : join(userStateDirectory(environment), 'node');
+  if (userId === 0) return systemDirectory;
+  return join(
+    userStateDirectory(environment, 'for the data of a node: give --data-dir DIR, or set SEEDLING_DATA_DIR'),
+    'node',
+  );
 }
 
-/** `$XDG_STATE_HOME/seedling`: the user's own key and known hosts. */
-export function userStateDirectory(environment: Environment): string {
+/** `$XDG_STATE_HOME/seedling`: the user's own key and known hosts. Throws `OperatorError` without a home; `remedy` ends its message. */
+export function userStateDirectory(
+  environment: Environment,
+  remedy = 'for its key and known hosts: set XDG_STATE_HOME or HOME to a directory that it can write',
+): string {
   const state = environment.XDG_STATE_HOME;
   if (state?.startsWith('/')) return join(state, 'seedling');
-  // An empty HOME would put the key wherever the command happens to run.
-  const home = environment.HOME?.startsWith('/') ? environment.HOME : userInfo().homedir;
+  const home = homeDirectory(environment);
+  // i[impl local.no-home]
+  if (home === null) throw new OperatorError('local_files', `this user has no home directory ${remedy}`);
   return join(home, '.local', 'state', 'seedling');
 }
 
