@@ -266,6 +266,12 @@ it('warns that a release moves the published target, also if that release is sig
 it.each([
   ['holds the commit', 'git merge job', false],
   ['holds an equal patch', 'git cherry-pick job', false],
+  [
+    'has its files in a squash',
+    'echo 4 >shop/page; git add .; git checkout job -- conf; git commit -m squash',
+    false,
+  ],
+  ['has changed its file in another way', 'echo other >conf; git commit -am other', true],
   ['has only fetched the commit', '', true],
   ['has only its subject', 'git commit --allow-empty -m two', true],
   [
@@ -301,6 +307,29 @@ it('counts every commit of a release, and tells empty commits apart', async () =
     shell(script);
     expect(/pull first/.test((await deploy('--dry-run')).warnings), script).toBe(isWarned);
   }
+});
+
+// i[verify deploy.stale]
+it('has a release after a rebase that settled a conflict in the signed files, but lacks one from a later empty commit', async () => {
+  const warns = async () => /pull first/.test((await deploy('--dry-run')).warnings);
+  const sign = () => ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'));
+  await sign();
+  shell('git init -b main; git add .; git commit -m one; git switch -c job; echo two >conf');
+  await sign();
+  shell('git commit -am two');
+  await deploy();
+  shell('git switch main; echo 3 >shop/page');
+  await sign();
+  shell('git commit -am three; git switch job; git rebase main || git checkout --ours -- shop.yaml.signed*');
+  await sign();
+  shell('git add shop.yaml.signed*; git -c core.editor=true rebase --continue');
+  expect(await warns()).toBe(false);
+
+  shell('git switch -c rebuild; git commit --allow-empty -m rebuild; echo built >.git/info/exclude');
+  write('shop/built', 'anew');
+  await deploy('--accept', 'doubtful-source');
+  shell('git switch -f job; rm shop/built');
+  expect(await warns()).toBe(true);
 });
 
 // i[verify deploy.stale]

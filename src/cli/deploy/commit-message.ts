@@ -4,6 +4,8 @@ import { basename, dirname, join, resolve, sep } from 'node:path';
 import { errorText, plainValue, readSignedApp } from '../../protocol/index.ts';
 import type { CommandContext, CtlIo } from '../context.ts';
 import { showNotes } from '../output.ts';
+import { signedSuffix } from '../signed-files.ts';
+import { listSuffix } from '../sources/file-list.ts';
 import { git } from '../sources/ignored-files.ts';
 import type { LocalSource } from '../sources/local-sources.ts';
 
@@ -50,7 +52,7 @@ export function hasRelease(
   }
 }
 
-/** Whether HEAD has the commit that a release's message names and all before it, each itself or as an equal patch. */
+/** Whether HEAD has the commit that a release's message names and all before it, each itself or as an equal patch, or else their files. */
 function hasCommits(directory: string, env: CtlIo['env'], message: string): boolean | undefined {
   const [hash] = /^[0-9a-f]{7,64}(?= |$)/.exec(message) ?? [];
   if (hash === undefined || message.endsWith(uncommittedMark)) return undefined;
@@ -60,7 +62,18 @@ function hasCommits(directory: string, env: CtlIo['env'], message: string): bool
   // A message by hand may begin with a date, such as 20260314.
   if (commit === '') return /^\d{8,}$/.test(hash) ? undefined : false;
   // `cherry` lists the commits that HEAD lacks, with `-` if it has an equal patch. A merge has no patch, so its commits decide.
-  if (ask('cherry', 'HEAD', commit).includes('+')) return false;
+  if (ask('cherry', 'HEAD', commit).includes('+')) {
+    // A squash or a settled conflict leaves no equal patch, so the files decide that the release changed since the histories parted.
+    const base = ask('merge-base', 'HEAD', commit);
+    if (base === '') return false;
+    const changedFrom = (from: string) =>
+      git(directory, env, ['diff-tree', '-r', '-z', '--name-only', from, commit]);
+    const differing = new Set(
+      changedFrom('HEAD').filter((path) => !path.endsWith(signedSuffix) && !path.endsWith(listSuffix)),
+    );
+    const changed = changedFrom(base);
+    if (changed.length > 0) return !changed.some((path) => differing.has(path));
+  }
   // All empty commits have equal patches, so they are compared by what a rebase keeps. Other commits have more lines in this log.
   const log = ['log', '--no-merges', '--no-show-signature', '--raw', '--format=%x00%ae %at %s'];
   const emptyIn = (range: string) => git(directory, env, [...log, range]).filter((one) => /^.*\n$/.test(one));
