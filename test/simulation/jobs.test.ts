@@ -1,8 +1,11 @@
 /** Runs as a command line asks for them: one, many seeds of one scenario, or scenarios in turn. */
-import { describe, expect, it } from 'vitest';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { jobsOf } from '../../src/simulation/program/jobs.ts';
 import { readOptions, UsageError } from '../../src/simulation/program/options.ts';
 import { scenarios } from '../../src/simulation/scenarios/index.ts';
+import { temporaryDirectory } from '../cli/ctl.ts';
 
 function jobs(...argv: readonly string[]) {
   return jobsOf(readOptions(argv)).map(({ scenario, seed, nodes }) => ({ scenario, seed, nodes }));
@@ -33,6 +36,24 @@ describe('the runs of grove-sim', () => {
 
   it('play the standard plan when the command line names neither a scenario nor several seeds', () => {
     expect(jobs('--seed', '3', '--nodes', '5')).toEqual([{ scenario: null, seed: 3, nodes: 5 }]);
+  });
+});
+
+describe('a file with a plan', () => {
+  const plan = [{ at: 0, do: 'mend' }];
+  const text = JSON.stringify(plan, null, 2);
+  it.each([
+    ['a byte order mark', Buffer.from(`\ufeff${text}`)],
+    [
+      'UTF-16 and CRLF, as PowerShell writes it',
+      Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
+    ],
+    ['the backticks of a web page around it', Buffer.from(`\`\`\`json\n${text}\n\`\`\`\n`)],
+  ])('may have %s', (_how, bytes) => {
+    const { path, remove } = temporaryDirectory();
+    onTestFinished(remove);
+    writeFileSync(join(path, 'plan.json'), bytes);
+    expect(readOptions(['--plan', join(path, 'plan.json')]).job.plan).toEqual(plan);
   });
 });
 

@@ -1,9 +1,11 @@
 /** The command line of grove-sim, read and checked. */
-import { accessSync, constants, readFileSync, statSync } from 'node:fs';
+import { accessSync, constants, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
+import { expandHome, readTextFile } from '../../files/index.ts';
 import { errorText, parseAddress } from '../../protocol/index.ts';
+import { withoutCodeFence } from '../../text/index.ts';
 import { noFaults, type Plan, parsePlan } from '../plan/index.ts';
 import { scenarioNamed, scenarios } from '../scenarios/index.ts';
 import type { Job, JobFiles } from './job.ts';
@@ -256,10 +258,9 @@ const planBytesMax = 64 * 2 ** 20;
 function planFile(path: string): Plan {
   let text: string;
   try {
-    if (statSync(path).size > planBytesMax) throw new Error(`it has more than ${planBytesMax} bytes`);
-    text = readFileSync(path, 'utf8');
+    text = withoutCodeFence(readTextFile(expandHome(path, process.env), planBytesMax));
   } catch (error) {
-    throw new InvalidArgumentError(`${path} cannot be read: ${errorText(error)}`);
+    throw new InvalidArgumentError(errorText(error));
   }
   const read = parsePlan(text);
   if ('plan' in read) return read.plan;
