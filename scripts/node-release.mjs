@@ -180,6 +180,11 @@ function releaseIn(directory, source) {
     throw new NodeRefused(
       `${source} has Node ${version}, and Grove needs 22.12 or newer, or 20.x from 20.19`,
     );
+  // A package's SQLite is compiled against this Node's headers. See https://github.com/nodejs/node/issues/65446
+  if (major === 24 && minor >= 19 && minor <= 21)
+    throw new NodeRefused(
+      `${source} has Node ${version}. SQLite that is compiled for Node 24.19 to 24.21 aborts the process: take another release, such as ${nodeVersion}`,
+    );
   return { directory, version, processor };
 }
 

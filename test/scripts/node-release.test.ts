@@ -91,9 +91,9 @@ describe('an archive of Node on the disk', () => {
     const { file, cache } = archiveOf({ version: '20.19.0', machine: arm64 });
     expect(await nodeOfArchive(file, { cache })).toMatchObject({ version: '20.19.0', processor: 'arm64' });
   });
-  it('may have the first supported release of Node 22', async () => {
-    const { file, cache } = archiveOf({ version: '22.12.0' });
-    expect(await nodeOfArchive(file, { cache })).toMatchObject({ version: '22.12.0' });
+  it.each(['22.12.0', '22.20.0', '24.18.1', '24.22.0'])('may have Node %s', async (version) => {
+    const { file, cache } = archiveOf({ version });
+    expect(await nodeOfArchive(file, { cache })).toMatchObject({ version });
   });
 
   it('is checked against the sums beside it, also when Windows saved them', async () => {
@@ -108,6 +108,8 @@ describe('an archive of Node on the disk', () => {
     ['has Node 20.18.3, and Grove needs 22.12 or newer, or 20.x from 20.19', { version: '20.18.3' }],
     ['has Node 21.7.3, and Grove needs', { version: '21.7.3' }],
     ['has Node 22.11.0, and Grove needs', { version: '22.11.0' }],
+    ['has Node 24.19.0. SQLite that is compiled for', { version: '24.19.0' }],
+    ['has Node 24.21.1. SQLite that is compiled for', { version: '24.21.1' }],
     ['not a Node for Linux on x64 or arm64', { machine: riscv }],
     ['it has no bin/node', { program: 'node.exe' }],
   ])('is refused with "%s"', async (message, content) => {
