@@ -126,6 +126,40 @@ describe('the dial loop', () => {
   });
 
   // g[verify dial.saved]
+  it.each([
+    { what: "a hub's new host name at once", isHub: true, address: 'hub.example.org:7891', isAtOnce: true },
+    { what: "a hub's new IP address later", isHub: true, address: '192.0.2.50:7891', isAtOnce: false },
+    {
+      what: 'the host name of a member that never answered a dial later',
+      isHub: false,
+      address: 'site.example.org:7891',
+      isAtOnce: false,
+    },
+  ])('saves $what', ({ isHub, address, isAtOnce }) => {
+    const fingerprint = fingerprintOf(1);
+    const known = { address: addressOf(1), source: 'verified', reach: isHub ? 'dialled' : 'source' } as const;
+    const rows = [{ fingerprint, addresses: [known], lastConnectedAt: null, lastSeenAt: null }];
+    const loop = startLoop(inputFor(1, { rows }));
+    const saved = () =>
+      loop
+        .take('book.save')
+        .flatMap((save) => save.rows.flatMap((row) => row.addresses.map((one) => one.address)));
+    const told = address.includes('example')
+      ? { names: [address], addresses: [addressOf(1)] }
+      : { addresses: [addressOf(1), address] };
+    loop.send({
+      type: 'hints',
+      from: fingerprint,
+      entries: [{ fingerprint, ...told, last_seen: '2026-05-07T12:00:00Z' }],
+    });
+    if (!isAtOnce) {
+      expect(saved()).toEqual([]);
+      loop.clock.advance(dialDelays.saveBookDelay);
+    }
+    expect(saved()).toContain(address);
+  });
+
+  // g[verify dial.saved]
   it('saves the address book at once when the node stops', () => {
     const loop = startLoop(inputFor(3));
     loop.linkUp(1);

@@ -22,6 +22,15 @@ describe('a value', () => {
   });
 
   // g[verify param.plain-value]
+  it('of a signed app loses the blank lines after its signature, and nothing else', () => {
+    const signed = 'app: shop\n\n-----END SSH SIGNATURE-----';
+    for (const end of ['\n', '\n\n', '\r\n \t\r\n'])
+      expect(plainValue('app', signed + end)).toBe(`${signed}\n`);
+    for (const value of [signed, `${signed}\nmore\n\n`]) expect(plainValue('app', value)).toBe(value);
+    expect(plainValue('multiline', `${signed}\n\n`)).toBe(`${signed}\n\n`);
+  });
+
+  // g[verify param.plain-value]
   it('without a kind becomes text, or multiline when text cannot hold it', () => {
     expect(['a', 'a\n', 'a\n\n', 'a\r\nb', 'a\tb'].map(kindOfValue)).toEqual([
       'text',
