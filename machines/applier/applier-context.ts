@@ -103,12 +103,14 @@ export function judgedOf(context: ApplierContext) {
   return verdict;
 }
 
-/** Whether a newer payload waits behind the candidate that cannot be stored. */
+// g[impl payload.unchecked]
+/** Whether a newer payload waits behind the candidate that cannot be stored. The waiting ones are not checked yet. */
 export function hasNewer(context: ApplierContext): boolean {
   const { version } = judgedOf(context);
   return context.queue.some(({ message: { payload } }) => {
     const succession = readSuccession(payload);
-    return succession.ok && isLater(versionOf(succession.value, Number(payload.seq), ''), version);
+    if (!succession.ok || typeof payload.seq !== 'number') return false;
+    return isLater(versionOf(succession.value, payload.seq, ''), version);
   });
 }
 

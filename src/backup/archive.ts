@@ -157,6 +157,8 @@ export async function unpackArchive(
   const tar = extract();
   const takeAll = async () => {
     for await (const entry of tar) {
+      // The library never ends the stream of a folder that has a size.
+      if (entry.header.type === 'directory' && entry.header.size !== 0) throw damaged();
       const { name, mode = 0o600, uname: user = '', gname: group = '' } = entry.header;
       await take({ name, mode, user, group }, entry as Chunks);
     }

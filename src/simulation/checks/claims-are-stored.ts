@@ -34,10 +34,9 @@ export function claimsAreStored(): Check {
 
 function unstored(node: SimulatedNode, message: GroveMessage): string | null {
   if (message.type !== 'version') return claim(node, message);
-  const seq = Number(message.payload.seq);
-  const { leader_fp } = message.payload;
+  const { seq, leader_fp } = message.payload;
   const stored = node.onDisk?.seq ?? 0;
-  return leader_fp === node.fingerprint && seq > stored
+  return leader_fp === node.fingerprint && typeof seq === 'number' && seq > stored
     ? `sent payload ${seq} and has stored ${stored}`
     : null;
 }

@@ -1,5 +1,5 @@
 /** Counts the lines and bytes that each node of a simulated network sends and receives. */
-import type { ReportsMessage } from '../../protocol/types.ts';
+import type { Json, ReportsMessage } from '../../protocol/types.ts';
 import type { WholeMessage } from './shared-payloads.ts';
 
 /** Sent by all nodes together. */
@@ -85,7 +85,7 @@ export class Traffic {
       case 'version':
         this.versionsSent[node] = (this.versionsSent[node] ?? 0) + 1;
         this.versionBytesSent[node] = (this.versionBytesSent[node] ?? 0) + line.length + 1;
-        return `version seq=${String(value.payload.seq)} bytes=${line.length}`;
+        return `version seq=${seqText(value.payload.seq)} bytes=${line.length}`;
       case 'peers':
         return `peers ${value.entries.length}`;
       case 'reports':
@@ -97,11 +97,16 @@ export class Traffic {
       case 'replaced':
         return `replaced ${value.step} seq=${value.seq} hash=${value.hash.slice(0, 8)} left_out=${value.left_out}`;
       case 'set-aside':
-        return `set-aside seq=${String(value.payload.seq)} bytes=${line.length}`;
+        return `set-aside seq=${seqText(value.payload.seq)} bytes=${line.length}`;
       case 'unknown':
         return `unknown ${value.name}`;
     }
   }
+}
+
+/** The payload is unchecked, and the conversion of an object can throw. */
+function seqText(seq: Json | undefined): string {
+  return typeof seq === 'object' ? JSON.stringify(seq) : String(seq);
 }
 
 function numbersOf({ batch, confirms, asks }: ReportsMessage): string {

@@ -243,6 +243,13 @@ describe('a payload that cannot be stored', () => {
     expect(out.at(-1)).toEqual(toLink({ kind: 'stale', seq: 43 }));
   });
 
+  // g[verify payload.unchecked]
+  it('is written again although a payload waits whose number is an object', () => {
+    const { candidate } = offer({ seq: 44 });
+    const message = { ...candidate.message, payload: { ...candidate.message.payload, seq: { toString: 1 } } };
+    expect(leadTo(failed.snapshot, { ...candidate, message }, retry).out).toContainEqual(stores(offered));
+  });
+
   it('is judged anew when the leader stored one of its own', () => {
     const own43 = standingOf({ seq: 43, params: [] });
     const { out } = leadTo(failed.snapshot, { type: 'standing.changed', standing: own43 });
