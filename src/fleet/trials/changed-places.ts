@@ -126,6 +126,21 @@ function reportedPlaces(
   return followed + waiting + failing === 0 ? [] : places;
 }
 
+// g[impl trial.watchers]
+/**
+ * The changed places that reach a watcher in the member's program, by its last report. A program that watches too many names to
+ * list counts as watching all. A watcher cannot say whether a value works, so these places never need evidence.
+ */
+export function watchedPlaces(member: JudgedMember, changed: ChangedPlaces): readonly Place[] {
+  const watches = watchesOf(member);
+  if (watches === undefined) return [];
+  return changed.of(member.fp).filter(({ name }) => watches === true || listsName(watches, name));
+}
+
+export function watchesOf({ evidence: { heard }, verdict }: JudgedMember): string | true | undefined {
+  return heard === null || verdict.cause === 'left' ? undefined : detailsOf(heard.report).watches;
+}
+
 export interface Coverage {
   /** Places that reach no app, and so need no evidence. */
   readonly unfollowed: readonly Place[];

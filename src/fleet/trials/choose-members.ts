@@ -1,7 +1,20 @@
-/** Chooses the members of a trial, at its start and for each later wave. The same grove always gives the same choice. */
+/**
+ * Chooses the members of a trial, at its start and for each later wave. The same grove always gives the same choice.
+ *
+ * Only an app can show that a value works. So the members with apps are chosen first, as if nobody watched. Reachable members whose
+ * programs watch a changed value then fill the trial up to the size that was asked for.
+ */
 
-import { awaitsOperator, detailsOf, knowsLevels, listedAppsOf, listsName } from '../../protocol/index.ts';
+import {
+  arrivingApps,
+  awaitsOperator,
+  detailsOf,
+  knowsLevels,
+  listedAppsOf,
+  listsName,
+} from '../../protocol/index.ts';
 import type { Payload, Place, Wave, Widening } from '../../protocol/types.ts';
+import { appObstacle } from '../rollouts/app-readiness.ts';
 import type { JudgedMember } from '../rollouts/grove-verdicts.ts';
 import { appsWithClosedWindow, isFrozen } from '../rollouts/window-waits.ts';
 import {
@@ -16,6 +29,8 @@ import {
   isAway,
   isFrozenFor,
   tries,
+  watchedPlaces,
+  watchesOf,
 } from './changed-places.ts';
 import { isOwnPlace } from './own-values.ts';
 
@@ -43,6 +58,14 @@ export interface FirstWave extends Coverage {
   readonly frozenPlaces?: readonly Place[];
   /** The untested places that a reachable member would try if it were not frozen. */
   readonly behindFreeze?: readonly Place[];
+  /** Absent unless the change reaches a watcher. */
+  readonly watched?: {
+    readonly places: readonly Place[];
+    /** The entries of `places` that no member of the trial watches. */
+    readonly untried: readonly Place[];
+    /** Given a number: no member was chosen for an app. */
+    readonly isOnlyReason: boolean;
+  };
 }
 
 // g[impl trial.choice]
@@ -51,8 +74,9 @@ export function firstWave(choosing: Choosing, wanted: readonly string[] | number
   const { changed, members } = choosing;
   const frozen = new Set(members.filter((member) => isFrozenFor(member, changed)));
   const unfrozen = members.filter((member) => !frozen.has(member));
-  const chosenFor =
-    typeof wanted === 'number' ? forEachPlace({ ...choosing, members: unfrozen }, wanted) : null;
+  const among = { ...choosing, members: unfrozen };
+  const forApps = typeof wanted === 'number' ? forEachPlace(among, wanted) : null;
+  const chosenFor = forApps && withWatchers(forApps, among, Number(wanted));
   const chosen = new Set(typeof wanted === 'number' ? chosenFor?.keys() : wanted);
   for (const { fp } of frozen) chosen.delete(fp);
   const testers = unfrozen.filter((member) => chosen.has(member.fp) && isReachable(member));
@@ -61,8 +85,13 @@ export function firstWave(choosing: Choosing, wanted: readonly string[] | number
   const awayApps = appsWithoutTester(changed, members.filter(isAway), present).filter(
     ({ place }) => !coverage.untested.includes(place),
   );
+  const watchedBy = (some: readonly JudgedMember[]) =>
+    new Set(some.flatMap((member) => watchedPlaces(member, changed)));
+  const [places, tried] = [[...watchedBy(members)], watchedBy(members.filter(({ fp }) => chosen.has(fp)))];
+  const untried = places.filter((place) => !tried.has(place));
   return {
     members: [...chosen],
+    ...(places.length > 0 && { watched: { places, untried, isOnlyReason: forApps?.size === 0 } }),
     ...(chosenFor && { chosenFor }),
     ...coverage,
     ...(awayApps.length > 0 && { awayApps }),
@@ -115,10 +144,8 @@ export function forEachPlace(choosing: Choosing, count: number): ReadonlyMap<str
     ]);
     const picked = oneForEachApp(ranked, place, choosing);
     for (const member of ranked) if (picked.size < wanted) picked.add(member);
-    const add = ({ fp }: JudgedMember) =>
-      chosen.set(fp, chosen.get(fp) ?? (isOwnPlace(place) ? { ...place, on: fp } : place));
-    for (const member of picked) add(member);
-    for (const member of ranked) if (chosen.size < sizeMin) add(member);
+    for (const member of picked) add(chosen, member, place);
+    for (const member of ranked) if (chosen.size < sizeMin) add(chosen, member, place);
   };
   const chosen: Chosen = new Map();
   for (const candidates of own) choose(needed, candidates, 1);
@@ -128,14 +155,53 @@ export function forEachPlace(choosing: Choosing, count: number): ReadonlyMap<str
   return chosen;
 }
 
+// g[impl trial.watchers]
+/** Adds watchers to each place that has fewer testers than `forEachPlace` would give it. */
+function withWatchers(forApps: ReadonlyMap<string, Place>, choosing: Choosing, count: number): Chosen {
+  const chosen = new Map(forApps);
+  const followers = new Map(candidatesOf(choosing).map(({ place, members }) => [place, members]));
+  for (const { place, members } of candidatesOf(choosing, watchedPlaces)) {
+    const all = new Set([...members, ...(followers.get(place) ?? [])]);
+    const inside = [...all].filter(({ fp }) => chosen.has(fp)).length;
+    const lacking = isOwnPlace(place) ? Math.max(1 - inside, count - chosen.size) : count - inside;
+    const outside = members.filter(({ fp }) => !chosen.has(fp));
+    for (const member of bestWatchers(outside, lacking, choosing)) add(chosen, member, place);
+  }
+  return chosen;
+}
+
+/**
+ * A member that gets a signed app with the change and cannot run it would pause the trial, so it is left out. A program that has
+ * not listed its names may watch other params only, so one that has listed them is better.
+ */
+function bestWatchers(members: readonly JudgedMember[], count: number, choosing: Choosing) {
+  const { withApps } = choosing.changed;
+  const able = members.filter(
+    ({ fp, evidence }) =>
+      withApps === undefined ||
+      appObstacle(evidence.heard?.report) === null ||
+      arrivingApps(withApps.before, withApps.after, fp).size === 0,
+  );
+  return bestFirst(able, (member) => [
+    member.fp === choosing.payload.leader_fp,
+    watchesOf(member) === true,
+    ...drawbacksOf(member, choosing.changed.of(member.fp), choosing),
+    !choosing.earlier?.includes(member.fp),
+  ]).slice(0, Math.max(0, count));
+}
+
+function add(chosen: Chosen, { fp }: JudgedMember, place: Place): void {
+  chosen.set(fp, chosen.get(fp) ?? (isOwnPlace(place) ? { ...place, on: fp } : place));
+}
+
 /** The fewest first. */
-function candidatesOf({ changed, members }: Choosing): readonly Candidates[] {
+function candidatesOf({ changed, members }: Choosing, placesOf = followedPlaces): readonly Candidates[] {
   const keyOf = (place: Place) => (isOwnPlace(place) ? place.name : place);
   const all = new Map<string | Place, Candidates>(
     changed.all.map((place) => [keyOf(place), { place, members: [] }]),
   );
   for (const member of members.filter(isReachable))
-    for (const place of followedPlaces(member, changed)) all.get(keyOf(place))?.members.push(member);
+    for (const place of placesOf(member, changed)) all.get(keyOf(place))?.members.push(member);
   return [...all.values()].sort((left, right) => left.members.length - right.members.length);
 }
 
@@ -191,22 +257,32 @@ export function nextWave(
 function addedBy(wave: Wave, present: ReadonlySet<string>, choosing: Choosing): readonly JudgedMember[] {
   const placesOf = (member: JudgedMember) => followedPlaces(member, choosing.changed);
   const named = 'members' in wave ? new Set(wave.members) : null;
-  const followers = choosing.members.filter(
-    (member) =>
-      (named?.has(member.fp) ?? true) &&
-      placesOf(member).length > 0 &&
-      !isFrozenFor(member, choosing.changed),
+  const eligible = choosing.members.filter(
+    (member) => (named?.has(member.fp) ?? true) && !isFrozenFor(member, choosing.changed),
   );
-  const outside = followers.filter(({ fp }) => !present.has(fp));
+  const isOutside = ({ fp }: JudgedMember) => !present.has(fp);
+  const sizeAmong = (members: readonly JudgedMember[]) => {
+    if (!('percent' in wave)) return 'count' in wave ? wave.count : members.length;
+    const insideCount = members.length - members.filter(isOutside).length;
+    return Math.max(0, Math.ceil((members.length * wave.percent) / 100) - insideCount);
+  };
+  const followers = eligible.filter((member) => placesOf(member).length > 0);
+  const outside = followers.filter(isOutside);
   const candidates = outside.some(isReachable) ? outside.filter(isReachable) : outside;
-  if ('members' in wave) return candidates;
-  const insideCount = followers.length - outside.length;
-  const count =
-    'count' in wave ? wave.count : Math.ceil((followers.length * wave.percent) / 100) - insideCount;
-  return bestFirst(candidates, (member) => drawbacksOf(member, placesOf(member), choosing)).slice(
-    0,
-    Math.max(0, count),
+  const ranked = named
+    ? candidates
+    : bestFirst(candidates, (member) => drawbacksOf(member, placesOf(member), choosing));
+  const forApps = ranked.slice(0, sizeAmong(followers));
+  // g[impl trial.watchers]
+  // No wave waits for a watcher that is away.
+  const watchers = eligible.filter(
+    (member) =>
+      watchedPlaces(member, choosing.changed).length > 0 &&
+      placesOf(member).length === 0 &&
+      (isReachable(member) || !isOutside(member)),
   );
+  const lacking = sizeAmong([...followers, ...watchers]) - forApps.length;
+  return [...forApps, ...bestWatchers(watchers.filter(isOutside), lacking, choosing)];
 }
 
 function isReachable({ evidence: { heard, hasConflict }, verdict }: JudgedMember): boolean {

@@ -46,6 +46,7 @@ import {
   followedPlaces,
   isFrozenFor,
   triedPlaces,
+  watchedPlaces,
 } from './changed-places.ts';
 import { nextWave } from './choose-members.ts';
 import { judgeTesters, questionOf, type Tester, type TrialMember } from './judge-tester.ts';
@@ -126,7 +127,7 @@ export function judgeWatchedTrial(
   const choosing = { members: grove.members, payload, changed };
   const widening = progress.phase === 'over' ? nextWave(choosing, trial.members, plan.ahead) : null;
   const judgement = {
-    ...asJudgement(trial, testers, outcome),
+    ...asJudgement(trial, withArrivals(testers, changed), outcome),
     bake: progress,
     setbacks: setbackTexts(facts),
     promotes: plan.promotes,
@@ -143,7 +144,8 @@ export function judgeTrial(
   { payload, wallMs }: Partial<Pick<WatchedTrial, 'payload' | 'wallMs'>> = {},
 ): TrialJudgement {
   const judged = judgeTesters(trial, grove, nowMs, wallMs);
-  const testers = payload === undefined ? judged : withoutFrozen(judged, grove, triedPlaces(payload, trial));
+  const changed = payload && triedPlaces(payload, trial);
+  const testers = changed ? withArrivals(withoutFrozen(judged, grove, changed), changed) : judged;
   const isConfirmed = testers.every(isWell) && testers.some(({ state }) => state === 'confirmed');
   const outcome =
     because('failed', testers.filter(hasFailed)) ?? doubtOf(trial, testers) ?? confirmedIf(isConfirmed);
@@ -165,6 +167,17 @@ function withoutFrozen(
     const { window_opens_at: _never, ...rest } = tester;
     return frozen.has(tester)
       ? { ...rest, state: 'no-evidence', text: 'is frozen, and is left out', isOfApp: false }
+      : tester;
+  });
+}
+
+// g[impl trial.watchers]
+/** For operators, a watcher confirms that the values have arrived. That is no evidence for an app, so the outcome is judged without it. */
+function withArrivals(testers: readonly Tester[], changed: ChangedPlaces): readonly Tester[] {
+  return testers.map((tester) => {
+    const hasArrived = tester.state === 'no-evidence' && !tester.isDoubt && tester.apps?.waiting === 0;
+    return hasArrived && watchedPlaces(tester, changed).length > 0
+      ? { ...tester, state: 'confirmed', text: 'has the tried values for its watchers' }
       : tester;
   });
 }

@@ -201,3 +201,20 @@ it('a changed chunk belongs to no report, and a link keeps only its last chunks'
 it.each([7, '', 'ä', 'x'.repeat(2_001)])('a chunk of the wrong form is malformed (%#)', (text) => {
   expect(parseMessage(utf8Bytes(JSON.stringify({ type: 'chunk', text })))).toMatchObject({ ok: false });
 });
+
+// g[verify trial.watched-names]
+it('gives watched names only the room that is left, and changes no other field for them', () => {
+  fc.assert(
+    fc.property(sites, sizeLimits, fc.nat(70), fc.boolean(), (own, bytesMax, count, isBrief) => {
+      const watched = names('flag', count);
+      const plain = detailFields({ ...own, isBrief }, bytesMax);
+      const fields = detailFields({ ...own, isBrief, watches: watched }, bytesMax);
+      const { watches, ...others } = fields;
+      expect(JSON.stringify(others)).toBe(JSON.stringify(plain));
+      expect(chunksOf(fields)).toEqual(chunksOf(plain));
+      const forms = count === 0 ? [] : [...(count <= 64 ? [nameDigests(watched)] : []), true];
+      const fits = (form: unknown) => JSON.stringify({ ...plain, watches: form }).length <= bytesMax;
+      expect(watches).toBe(forms.find(fits));
+    }),
+  );
+});

@@ -1,0 +1,182 @@
+/** What a trial does for the programs that follow a param with `node.watch`. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import { knownReports } from '../../../src/daemon/control/grove-view.ts';
+import type { TestNode } from '../test-grove.ts';
+import {
+  actor,
+  apply,
+  bakeMs,
+  formGrove,
+  grove,
+  install,
+  job,
+  leader,
+  one,
+  other,
+  partsOf,
+  release,
+  reported,
+  seen,
+  settings,
+  shop,
+  status,
+  testers,
+  two,
+} from './trial-grove.ts';
+
+beforeEach(formGrove);
+
+const flag = (value: string, on?: string) => ({ ...release(value, on), name: 'flag' });
+const manyNames = Array.from({ length: 2_000 }, (_, index) => `name-${index}`);
+const noted = (text: string) => ({
+  ok: true,
+  value: { notes: expect.arrayContaining([expect.stringContaining(text)]) },
+});
+const flags = () => [one, two, other].map((node) => node.param('flag'));
+
+/** Returns the function that ends the watchers. */
+function watch(nodes: readonly TestNode[], names = ['flag']): () => void {
+  const ends = nodes.map(({ system }) => system.noteWatched(names));
+  grove.advance(10_000);
+  return () => {
+    for (const end of ends) end();
+    grove.advance(10_000);
+  };
+}
+
+// g[verify trial.watchers]
+describe('a change that only watchers follow', () => {
+  it('is tried on one of them for the whole bake time, and not on the leader', async () => {
+    watch([leader, two, other]);
+    expect(await apply({ set: [flag('on')], ...job })).toMatchObject(noted('proves only that it arrives'));
+    grove.advance(bakeMs - 5_000);
+    expect(flags()).toEqual([null, 'on', null]);
+    expect(await seen(two)).toMatchObject({ state: 'confirmed' });
+    grove.advance(20_000);
+    expect(flags()).toEqual(['on', 'on', 'on']);
+  });
+
+  it('is tried on the leader if only the leader watches', async () => {
+    watch([leader]);
+    await apply({ set: [flag('on')], ...job });
+    expect(await testers()).toEqual(['node-1']);
+  });
+
+  it('is tried for each group, and a secret only on its readers', async () => {
+    watch([one, two, other], ['flag', 'password']);
+    const groups = [
+      { name: 'north', members: ['node-2', 'node-3'] },
+      { name: 'south', members: ['node-4'] },
+    ];
+    await apply({ groups });
+    await apply({ set: [flag('a', 'north'), flag('b', 'south')], ...job });
+    expect(await testers()).toEqual(['node-2', 'node-4']);
+    grove.advance(2 * bakeMs);
+    const password = { name: 'password', value: 'x', secret: true, for: ['node-3'] };
+    expect(await settings().set({ ...password, ...job }, actor)).toMatchObject({ ok: true });
+    expect(await testers()).toEqual(['node-3']);
+  });
+
+  it('bakes on, no longer and no shorter, when the watcher ends and another begins', async () => {
+    const end = watch([one]);
+    await apply({ set: [flag('on')], ...job });
+    end();
+    watch([other]);
+    grove.advance(bakeMs - 25_000);
+    expect(await status()).toMatchObject({ state: 'baking' });
+    grove.advance(15_000);
+    expect(reported()).not.toContain('paused');
+    expect(await status()).toMatchObject({ state: 'promoted' });
+  });
+
+  it('passes over a watcher that has ended, and prefers a listed name to a list that is too long', async () => {
+    watch([one])();
+    watch([two], manyNames);
+    watch([other]);
+    await apply({ set: [flag('on')], ...job });
+    expect(await testers()).toEqual(['node-4']);
+    grove.advance(2 * bakeMs);
+    await apply({ set: [{ name: 'name-1999', value: 'on' }], ...job });
+    expect(await testers()).toEqual(['node-3']);
+  });
+
+  it('is neither refused nor left out when no member of the trial watches', async () => {
+    watch([other]);
+    await apply({ groups: [{ name: 'south', members: ['node-4'] }] });
+    const named = await apply({ set: [flag('a')], ...job, try_on: ['node-2'] });
+    expect(named).toMatchObject(noted('none is in the trial'));
+    await other.stop();
+    grove.advance(2 * bakeMs);
+    expect(await status()).toMatchObject({ state: 'promoted' });
+    const away = await apply({ set: [flag('b', 'south')], ...job });
+    expect(away).toMatchObject(noted('none is in the trial'));
+    expect(away).not.toHaveProperty('value.left_out');
+    grove.advance(15_000);
+    expect(await status()).toMatchObject({ state: 'promoted' });
+  });
+
+  it('goes in waves, none of which waits for a watcher that is off', async () => {
+    watch([one, two, other]);
+    await other.stop();
+    grove.advance(5_000);
+    await apply({ set: [flag('on')], ...job, waves: [{ percent: 100 }, ['node-4']] });
+    expect(await testers()).toEqual(['node-2']);
+    grove.advance(bakeMs + 15_000);
+    expect(await testers()).toEqual(['node-2', 'node-3']);
+    grove.advance(bakeMs + 15_000);
+    expect(await status()).toMatchObject({ state: 'promoted' });
+  });
+
+  it('goes out untried beside a running trial, which blocks the change of an app', async () => {
+    await install(shop(), [other]);
+    watch([one, two], ['flag', 'motd']);
+    await apply({ set: [flag('on')], ...job });
+    for (const try_on of [1, ['node-2']]) {
+      const motd = { name: 'motd', value: String(try_on), ...job, try_on };
+      expect(await settings().set(motd, actor)).toMatchObject(
+        noted('watchers get the change of motd untried'),
+      );
+    }
+    expect(await apply({ set: [release('1.6')], ...job })).toMatchObject({
+      reason: { code: 'operation_in_progress' },
+    });
+    grove.advance(5_000);
+    expect([two.param('motd'), two.param('flag')]).toEqual(['node-2', null]);
+  });
+});
+
+// g[verify trial.watchers]
+describe('a change that apps and watchers follow', () => {
+  beforeEach(async () => {
+    await install(shop(), [other]);
+    watch([one, two], ['release']);
+  });
+
+  it('is tried in the app first, and on watchers up to the wanted number', async () => {
+    expect(await apply({ set: [release('1.6')], ...job })).toMatchObject(noted('none is in the trial'));
+    expect(await testers()).toEqual(['node-4']);
+    await apply({ set: [release('1.7')], ...job, try_on: 2 });
+    expect(await testers()).toEqual(['node-2', 'node-4']);
+  });
+
+  it('still needs the evidence of the app', async () => {
+    expect(await settings().set({ ...release('1.6'), ...job, try_on: ['node-2'] }, actor)).toMatchObject({
+      reason: { details: { untested: ['release'] } },
+    });
+  });
+});
+
+// g[verify trial.watched-names]
+it('sends few reports for a program that begins and ends watchers in a loop', () => {
+  grove.advance(bakeMs);
+  const counts = new Set<number | undefined>();
+  for (let round = 0; round < 100; round += 1) {
+    const end = one.system.noteWatched(['flag']);
+    for (const act of [end, () => {}]) {
+      grove.advance(4_000);
+      counts.add(knownReports(partsOf(leader)).known.get(one.fingerprint)?.report.count);
+      act();
+    }
+  }
+  expect(counts.size).toBe(13);
+});
