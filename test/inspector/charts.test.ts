@@ -12,7 +12,9 @@ import {
   drawSvg,
   laptopScale,
   layOut,
+  padding,
 } from '../../src/inspector/charts/index.ts';
+import { textWidth } from '../../src/inspector/charts/metrics.ts';
 
 interface Drawn {
   readonly machine: AnyStateMachine;
@@ -98,6 +100,14 @@ describe('the chart of each machine', () => {
         for (const { points } of drawing.edges) expect(points.length).toBeGreaterThanOrEqual(2);
       }
     }
+  });
+
+  // w[verify view.readable]
+  it('has room in each state for its name', () => {
+    const tooNarrow = drawn
+      .flatMap(({ chart }) => chart.outline.states)
+      .filter(({ name, width }) => textWidth(name) + 1.5 * padding > width);
+    expect(tooNarrow.map(({ path }) => path)).toEqual([]);
   });
 
   // w[verify view.readable]
