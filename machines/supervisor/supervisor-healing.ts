@@ -13,6 +13,7 @@ import type { Standing, StoreReopened } from '../events.ts';
 import { changing, nothing, sending, together } from '../step.ts';
 import { saysRemoved } from './join-failures.ts';
 import type { SupervisorContext, SupervisorEffect, SupervisorStep } from './supervisor-context.ts';
+import { renewDaemonActors } from './supervisor-daemon-actors.ts';
 import { restartServices } from './supervisor-services.ts';
 
 // g[impl healing.one-way]
@@ -37,7 +38,8 @@ export function resumeReopened(
     ...{ standing, revoked, companions, book, revocationVoices, rejoinRoute, unwritable, input },
     ...{ join: null, degraded: null, failure: null, appsWait: rejoinRoute !== null || unwritable !== null },
   };
-  return together({ changes, effects: [] }, restartServices(context, { ...context, ...changes }));
+  const after = { ...context, ...changes };
+  return together({ changes, effects: [] }, restartServices(context, after), renewDaemonActors(after));
 }
 
 // g[impl healing.rejoin]

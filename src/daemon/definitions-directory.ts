@@ -19,7 +19,7 @@ import { describeProblems, withoutQuote } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';
 
 /** A helper that could not start comes back by itself, and a full disk gets room. Their definitions are then tried again. */
-const retryMs = 30_000;
+export const definitionsRetryMs = 30_000;
 const problemsMax = 10;
 const problemCharactersMax = 1_024;
 
@@ -40,6 +40,11 @@ type Installed = () => Promise<InstalledApps | string> | null;
 type Report = (files: readonly RefusedFile[] | null) => void;
 
 export class DefinitionsDirectory {
+  /** Plans a `retry`. In a node, the actor of `definitions-actor.ts` replaces this function with its own timer. */
+  retryLater = (apps: AppsControl): void => {
+    clearTimeout(this.#askAgain);
+    if (!this.#isOver) this.#askAgain = setTimeout(() => this.retry(apps), definitionsRetryMs);
+  };
   readonly #installed: Installed;
   /** Whom changes are recorded under. */
   readonly #actor: RequestActor;
@@ -84,22 +89,22 @@ export class DefinitionsDirectory {
    */
   apply(directory: string | null, apps: AppsControl): Promise<DefinitionsOutcome> {
     this.#directory = directory;
-    const applied = this.#newest.then(() => this.#applyAll(directory, apps));
-    this.#newest = applied;
-    return applied;
+    return this.#inTurn(() => this.#applyAll(directory, apps));
   }
 
   // i[impl daemon.retry-definitions]
   /** For the leader's retry. Files that were applied are not read again, because an edit of theirs waits for a `reload` on site. */
-  retry(apps: AppsControl): void {
-    this.#newest = this.#newest.then(() =>
+  retry(apps: AppsControl): Promise<unknown> {
+    return this.#inTurn(async () =>
       this.#problems.length === 0 ? null : this.#applyAll(this.#directory, apps, this.#accepted),
     );
   }
 
-  #retryLater(apps: AppsControl): void {
-    clearTimeout(this.#askAgain);
-    if (!this.#isOver) this.#askAgain = setTimeout(() => this.retry(apps), retryMs);
+  /** Runs `work` after all earlier work, also if that has failed: its own caller gets that error. */
+  #inTurn<Outcome>(work: () => Promise<Outcome>): Promise<Outcome> {
+    const done = this.#newest.then(work, work);
+    this.#newest = done;
+    return done;
   }
 
   async #applyAll(
@@ -139,7 +144,7 @@ export class DefinitionsDirectory {
   ) {
     if (typeof found === 'string') {
       this.#refuse('the definition of each system app', found);
-      this.#retryLater(apps);
+      this.retryLater(apps);
       return [];
     }
     // A file that the helper does not trust may be an ordinary app of `apps_dir`, which judges it then.
@@ -201,7 +206,7 @@ export class DefinitionsDirectory {
       this.#accepted.set(definition.name, path);
       return definition.name;
     }
-    if (outcome.reason instanceof StoreError || outcome.reason.code === 'internal') this.#retryLater(apps);
+    if (outcome.reason instanceof StoreError || outcome.reason.code === 'internal') this.retryLater(apps);
     return this.#isOver ? null : this.#refuse(path, outcome.reason.message);
   }
 

@@ -1,6 +1,7 @@
 /** Notices a dpkg that stays broken. apt then fails for every app, for security updates and for Grove's own upgrade. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { callbackActor } from '../../actors/index.ts';
 import type { Clock } from '../ports/index.ts';
 
 const lookMs = 10_000;
@@ -11,34 +12,37 @@ const entry = /^Package: (\S+)\n(?:(?:Essential|Protected): .*\n)*Status: \S+ \S
 type PackageState = readonly [name: string, state: string];
 
 // i[impl app.dpkg-broken]
+export function dpkgWatchActor(watch: DpkgWatch, clock: Clock, changed: () => void) {
+  return callbackActor(({ inbox }) => {
+    const timer = inbox.timer(clock, 'look.due');
+    const look = () => {
+      timer.set(lookMs, look);
+      if (watch.look()) changed();
+    };
+    timer.set(lookMs, look);
+  });
+}
+
+/** What the looks have found. It outlives the actor, so that a replacement does not report broken packages as mended. */
 export class DpkgWatch {
   /** The packages that stay unfinished. */
   broken: readonly string[] = [];
-  readonly #clock: Clock;
   readonly #directory: string;
-  #timer: unknown;
   #looks = 0;
   #read = { mtimeMs: 0, states: [] as readonly PackageState[] };
 
-  constructor(clock: Clock, directory = '/var/lib/dpkg') {
-    this.#clock = clock;
+  constructor(directory = '/var/lib/dpkg') {
     this.#directory = directory;
   }
 
-  start(changed: () => void): void {
-    this.#timer = this.#clock.setTimeout(() => {
-      this.start(changed);
-      const names = this.#unfinished();
-      if (names === null) return;
-      const before = this.broken.join();
-      this.#looks = names.length === 0 ? 0 : this.#looks + 1;
-      this.broken = this.#looks < looksForBroken ? [] : names;
-      if (this.broken.join() !== before) changed();
-    }, lookMs);
-  }
-
-  stop(): void {
-    this.#clock.clearTimeout(this.#timer);
+  /** Returns whether `broken` has changed. */
+  look(): boolean {
+    const names = this.#unfinished();
+    if (names === null) return false;
+    const before = this.broken.join();
+    this.#looks = names.length === 0 ? 0 : this.#looks + 1;
+    this.broken = this.#looks < looksForBroken ? [] : names;
+    return this.broken.join() !== before;
   }
 
   /** Null while an installation runs, and on a machine without a readable database of dpkg. */

@@ -39,6 +39,7 @@ export interface InspectedParts {
   readonly control: NodeControl;
   readonly operators: OperatorServer;
   readonly uptimeSeconds: () => number;
+  readonly awaitsGrove?: () => boolean;
 }
 
 export interface Served {
@@ -128,6 +129,7 @@ function inspectedNode({
   control,
   operators,
   uptimeSeconds,
+  awaitsGrove = () => false,
 }: InspectedParts): InspectedNode {
   let turn: Promise<void> = Promise.resolve();
   return {
@@ -136,6 +138,7 @@ function inspectedNode({
     hostname: ownHostname(),
     supervisor: system.supervisor,
     control,
+    awaitsGrove,
     // A page sends nine requests at once. One begins in each turn of the event loop, so that peers are served in between.
     answer: (bytes, actor, role) => {
       turn = turn.then(() => setImmediate());

@@ -54,8 +54,10 @@ export class SystemApps {
   appsDir: string | null = null;
   /** Called when the helper has fallen silent, or answers again. */
   helperChanged: () => void = () => {};
-  /** Started only on a node with a helper. */
-  readonly dpkg = new DpkgWatch(systemClock);
+  /** Called after `helperChanged`, when the helper answers again. */
+  helperAnswers: () => void = () => {};
+  /** Looked at only on a node with a helper. */
+  readonly dpkg = new DpkgWatch();
   readonly #signed: SignedApps;
   readonly #helper: HelperClient | null;
   readonly #owners: NotedOwners;
@@ -68,6 +70,7 @@ export class SystemApps {
     const changed = (silence: string | null) => {
       warn(silence ?? 'the root helper answers again');
       this.helperChanged();
+      if (silence === null) this.helperAnswers();
     };
     this.#helper = helper === undefined ? null : createHelperClient(helper, { clock: systemClock, changed });
     // Not in the data directory, which is closed to other users.
@@ -127,7 +130,6 @@ export class SystemApps {
   }
 
   async close(): Promise<void> {
-    this.dpkg.stop();
     this.#helper?.close();
     await Promise.all([this.#signed.close(), this.#users.close()]);
   }

@@ -11,6 +11,8 @@ export interface InspectedNode {
   readonly control: NodeControl;
   /** One request as the operator interface reads it, by default with the role `admin`. Never rejects. */
   answer(bytes: Uint8Array, actor: RequestActor, role?: Role): Promise<MethodOutcome>;
+  /** The node has the option `join`, and has not stored a version yet. Absent: false. */
+  awaitsGrove?(): boolean;
   /** Counts since the node started. */
   numbers(): NodeNumbers;
   /** Seconds since the process started in which its event loop had work to do. */

@@ -79,7 +79,7 @@ export function createMetrics(parts: MetricsParts): Metrics {
     readiness: () => {
       if (!health().ok) return health();
       const { state } = parts.node.control.status();
-      return { ok: state !== 'degraded', state };
+      return { ok: state !== 'degraded' && parts.node.awaitsGrove?.() !== true, state };
     },
     close: () => {
       events.close();

@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { DpkgWatch } from '../../src/daemon/dpkg-watch.ts';
+import { createActor } from 'xstate';
+import { DpkgWatch, dpkgWatchActor } from '../../src/daemon/dpkg-watch.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 
@@ -22,12 +23,12 @@ it.runIf(process.platform === 'linux')(
     const setTimeout = (callback: () => void) => {
       look = callback;
     };
-    const [watch, changed] = [new DpkgWatch({ ...systemClock, setTimeout }, directory), vi.fn()];
+    const [watch, changed] = [new DpkgWatch(directory), vi.fn()];
     const after = (looks: number) => {
       for (let count = 0; count < looks; count += 1) look();
       return watch.broken;
     };
-    watch.start(changed);
+    createActor(dpkgWatchActor(watch, { ...systemClock, setTimeout }, changed)).start();
     write('half-configured');
     const apt = spawn('flock', [join(directory, 'lock-frontend'), 'sh', '-c', 'echo; cat']);
     onTestFinished(() => void apt.stdin.destroy());

@@ -232,16 +232,11 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
     const { offer, prepare, listing, run, at } = machine();
     offer('till', 1, { 'DEBIAN/postinst': `#!/bin/sh\nif mkdir ${at('killed')}; then kill -9 $PPID; fi\n` });
     expect(() => run('dpkg', '-i', at('mirror/till-1.deb'))).toThrow();
-    const looks: (() => void)[] = [];
-    const watch = new DpkgWatch(
-      { ...systemClock, setTimeout: (look) => looks.push(look) },
-      at('var/lib/dpkg'),
-    );
-    watch.start(() => {});
-    for (let count = 0; count < 3; count += 1) looks.pop()?.();
+    const watch = new DpkgWatch(at('var/lib/dpkg'));
+    for (let count = 0; count < 3; count += 1) watch.look();
     expect(watch.broken).toEqual(['till']);
     await prepare(listing('till'));
-    looks.pop()?.();
+    watch.look();
     expect(watch.broken).toEqual([]);
   });
 

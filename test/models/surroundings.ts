@@ -28,7 +28,14 @@ export interface Surroundings {
 export const nobody: Surroundings = { planned: [], children: [], gone: [], unanswered: [] };
 
 /** Actions with parameters that no event answers. */
-const silentActions = ['forwardPayload', 'keepPause', 'logHealthFailure'];
+const silentActions = [
+  'forwardPayload',
+  'keepPause',
+  'logHealthFailure',
+  'logFailure',
+  'spawnDaemonActor',
+  'warnOfToken',
+];
 
 type Params = { readonly [name: string]: unknown };
 

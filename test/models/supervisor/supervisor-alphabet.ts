@@ -306,6 +306,18 @@ export function failures({
   return surroundings.children.map(({ id }) => breaks(id));
 }
 
+export function daemonEvents({
+  memory: { daemonActor, life },
+}: SupervisorMoment): readonly SupervisorPossible[] {
+  // After ten failures the pause has reached its bound.
+  const runs = daemonActor?.isPaused === false && daemonActor.failures < 10 && life !== 'failed';
+  return [
+    possible('the daemon adds an actor', { type: 'daemon-actors.set', names: ['extra'] }),
+    possible('the daemon stops its actors', { type: 'daemon-actors.set', names: [] }),
+    ...(runs ? [breaks('extra')] : []),
+  ];
+}
+
 export function breaks(id: string): SupervisorPossible {
   const event = { type: `xstate.error.actor.${id}`, actorId: id, error: new Error('a mistake') };
   return possible(`${id} breaks`, event as unknown as SupervisorEvent);

@@ -33,7 +33,15 @@ export interface Link {
   readonly retiring: boolean;
 }
 
+export interface DaemonActor {
+  /** In a row. */
+  readonly failures: number;
+  readonly isPaused: boolean;
+}
+
 export interface SupervisorMemory {
+  /** Null while the daemon has added none. */
+  readonly daemonActor: DaemonActor | null;
   readonly life: Life;
   readonly standing:
     | (Pick<Standing, 'members' | 'role' | 'leaderFingerprint'> & { readonly seq: number })

@@ -4,6 +4,7 @@ import { linksIn } from '../../machines/supervisor/with-links.ts';
 import type { Model } from '../model.ts';
 import {
   breaks as breaking,
+  daemonEvents,
   everybody,
   failures,
   inputOf,
@@ -162,6 +163,12 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
       before: Array(6).fill(breaking('tree')),
       only: /^(reopenStore breaks|planned beginning|reopened|1 is acc|an app is)/,
     },
+    {
+      name: 'a member with an actor of the daemon, that begins again',
+      input: inputOf({ standing: followed, beginsAgain: true }),
+      before: Array(5).fill(breaking('tree')),
+      only: /^(the daemon|(extra|tree) breaks|planned (replacement|forgiveness|beginning).due|reopened)/,
+    },
     { name: 'a member that stops', input: inputOf({ standing: followed }), only: ends },
     {
       name: 'revoked',
@@ -193,6 +200,7 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
       ...payloadEvents(moment),
       ...otherEvents(moment),
       ...failures(moment),
+      ...daemonEvents(moment),
     ];
   },
   view: ({ context, value, status }) => ({
@@ -217,6 +225,7 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
       ]),
     ),
     restarts: context.restarts,
+    daemonFailures: context.daemonActors?.extra?.failures ?? null,
     beginnings: context.beginnings ?? 0,
     linkFailures: counted(context.linkFailures),
     degraded: context.degraded !== null,
@@ -233,6 +242,7 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
       revoked: memory.revoked,
       links: memory.links,
       restarts: memory.restarts,
+      daemonFailures: memory.daemonActor?.failures ?? null,
       beginnings: memory.beginnings,
       linkFailures: memory.linkFailures,
       degraded: memory.degraded,

@@ -9,6 +9,7 @@ import type { SupervisorInput } from '../../../machines/supervisor/supervisor-co
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, to } from '../model.ts';
 import type { Life, Step, SupervisorEvent, SupervisorMemory } from './supervisor-memory.ts';
+import { judgeDaemonActor } from './supervisor-oracle-daemon.ts';
 import { clonesAfter, judgeDuplicates, linkedLives, newLink, without } from './supervisor-oracle-links.ts';
 import { judgeMessages, judgeTree } from './supervisor-oracle-messages.ts';
 
@@ -49,6 +50,7 @@ export function beginSupervisor(
     linkFailures: {},
     degraded: false,
     flushed: false,
+    daemonActor: null,
   };
   judgeAlways(memory, first.after);
   return memory;
@@ -70,7 +72,7 @@ export function judgeSupervisor(before: SupervisorMemory, step: Step): Superviso
   judgeMessages(before, next, step);
   judgeTree(before, next, step);
   judgeAlways(next, step.after);
-  return next;
+  return { ...next, daemonActor: judgeDaemonActor(next, step) };
 }
 
 function hear(memory: SupervisorMemory, { event, rows, after }: Step): SupervisorMemory {
@@ -208,6 +210,8 @@ function fails(memory: SupervisorMemory, event: SupervisorEvent, after: Step['af
     };
     return { ...without(memory, id.replace('peer.', '')), linkFailures };
   }
+  // The failures of the daemon's actor do not count against the node.
+  if (id === 'extra') return memory;
   if (['stopping', 'failed'].includes(life) || (life === 'leaving' && id === 'departGrove')) return memory;
   if (restarts >= restartsMax || id === 'reopenStore') return { ...memory, life: 'failed' };
   demand(

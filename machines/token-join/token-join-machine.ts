@@ -1,0 +1,129 @@
+/**
+ * Makes a node that is in no grove a member, with the enrolment token of its option `join`.
+ *
+ * The node asks until it is a member, also after a refusal: an operator may still invite it, and nobody may be there to start it
+ * again. Each try begins by reading the token, because its file may have a new one by now, and an operator may have made the node a
+ * member meanwhile. The token is a secret, so it stays with the provided actions and actors, and is in no context and no event.
+ */
+import { setup } from 'xstate';
+import { expectType } from '../changes.ts';
+import { tokenJoinDelays } from '../delays.ts';
+import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
+
+export interface TokenJoinContext {
+  /** Why the node is no member yet. Null before the first failure. */
+  readonly problem: string | null;
+  readonly failures: number;
+  readonly refusals: number;
+  /** Before the next try. */
+  readonly pauseMs: number;
+}
+
+export type TokenReading =
+  | { readonly type: 'token.read' }
+  | { readonly type: 'token.unfit'; readonly detail: string }
+  /** The node is a member, or has left the token's grove. */
+  | { readonly type: 'token.needless' };
+
+export type TryFailed = {
+  readonly type: 'try.failed';
+  readonly detail: string;
+  /** Only an operator can change the answer. Otherwise the leader was not reached, or was busy. */
+  readonly isRefusal: boolean;
+  /** A random number from 0 to 1, for the jitter of the pause. */
+  readonly chance: number;
+};
+
+export type TokenJoinEvent =
+  | TokenReading
+  | TryFailed
+  | { readonly type: 'token.admitted' }
+  | { readonly type: 'token.joined' };
+
+export interface TokenWarning {
+  /** `retry` is only for the log. The program must hear of the others. */
+  readonly about: 'unfit' | 'retry' | 'refusal' | 'delay';
+  readonly problem: string | null;
+  readonly pauseMs: number;
+}
+
+/** An operator who watches a machine start admits it within the first hour. Later the machine spares its line. */
+const eagerRefusalsMax = 60;
+
+const base = setup({
+  types: { context: {} as TokenJoinContext, events: {} as TokenJoinEvent, tags: {} as 'over' },
+  actors: {
+    askLeader: unprovidedActor<undefined>('askLeader'),
+    joinGrove: unprovidedActor<undefined>('joinGrove'),
+  },
+  actions: {
+    readToken: unprovidedAction<undefined>('readToken'),
+    warnOfToken: unprovidedAction<TokenWarning>('warnOfToken'),
+  },
+  delays: { pause: ({ context }) => context.pauseMs, overdue: tokenJoinDelays.overdue },
+});
+
+function warn(about: (context: TokenJoinContext, event: TokenJoinEvent) => TokenWarning['about']) {
+  return base.enqueueActions(({ context, event, enqueue }) => {
+    const { problem, pauseMs } = context;
+    enqueue({ type: 'warnOfToken', params: { about: about(context, event), problem, pauseMs } });
+  });
+}
+
+// i[impl daemon.join]
+export const tokenJoinMachine = base
+  .extend({
+    actions: {
+      noteUnfit: base.assign({ problem: ({ event }) => expectType(event, 'token.unfit').detail }),
+      noteFailure: base.assign(({ context, event }) =>
+        afterFailure(context, expectType(event, 'try.failed')),
+      ),
+      warnOfUnfit: warn(() => 'unfit'),
+      warnOfDelay: warn(() => 'delay'),
+      warnOfFailure: warn(({ refusals }, event) =>
+        expectType(event, 'try.failed').isRefusal && refusals === 1 ? 'refusal' : 'retry',
+      ),
+    },
+  })
+  .createMachine({
+    id: 'tokenJoin',
+    context: { problem: null, failures: 0, refusals: 0, pauseMs: 0 },
+    initial: 'trying',
+    states: {
+      trying: {
+        after: { overdue: { actions: 'warnOfDelay' } },
+        on: {
+          'token.needless': 'needless',
+          'try.failed': { target: '.waiting', actions: ['noteFailure', 'warnOfFailure'] },
+        },
+        initial: 'reading',
+        states: {
+          reading: {
+            entry: 'readToken',
+            on: {
+              'token.read': 'asking',
+              'token.unfit': { target: '#tokenJoin.withoutToken', actions: ['noteUnfit', 'warnOfUnfit'] },
+            },
+          },
+          asking: { invoke: { src: 'askLeader', id: 'askLeader' }, on: { 'token.admitted': 'joining' } },
+          joining: {
+            invoke: { src: 'joinGrove', id: 'joinGrove' },
+            on: { 'token.joined': '#tokenJoin.joined' },
+          },
+          waiting: { after: { pause: 'reading' } },
+        },
+      },
+      withoutToken: {},
+      needless: { tags: 'over' },
+      joined: { tags: 'over' },
+    },
+  });
+
+function afterFailure(context: TokenJoinContext, { detail, isRefusal, chance }: TryFailed): TokenJoinContext {
+  const { retry, retryMax, retryRefused } = tokenJoinDelays;
+  const refusals = context.refusals + (isRefusal ? 1 : 0);
+  const sparesLine = isRefusal && refusals > eagerRefusalsMax;
+  const meanMs = sparesLine ? retryRefused : Math.min(retryMax, retry * 2 ** context.failures);
+  const pauseMs = Math.round(meanMs * (0.5 + chance));
+  return { problem: detail, failures: context.failures + 1, refusals, pauseMs };
+}

@@ -1,0 +1,52 @@
+/**
+ * Decides when the definitions of `apps_dir` are applied: when the apps begin to run, and again where an earlier try was refused.
+ * The directory's record outlives this actor, so `reload` calls it directly, and gets its answer also while the actor is replaced.
+ */
+import { callbackActor, type GroveSystem } from '../../actors/index.ts';
+import type { AppsControl } from '../operator/index.ts';
+import type { Clock } from '../ports/index.ts';
+import { type DefinitionsDirectory, definitionsRetryMs } from './definitions-directory.ts';
+import type { SystemApps } from './system-apps.ts';
+
+interface DefinitionsParts {
+  readonly definitions: DefinitionsDirectory;
+  readonly systemApps: SystemApps;
+  readonly apps: AppsControl;
+  readonly supervisor: GroveSystem['supervisor'];
+  readonly clock: Clock;
+}
+
+export function definitionsActor({ definitions, systemApps, apps, supervisor, clock }: DefinitionsParts) {
+  return callbackActor(({ inbox }) => {
+    const fail = inbox.callback('definitions.failed', (error: unknown) => {
+      throw error;
+    });
+    const apply = inbox.callback(
+      'apps.started',
+      () => void definitions.apply(systemApps.appsDir, apps).catch(fail),
+    );
+    const retry = inbox.callback('retry.asked', () => void definitions.retry(apps).catch(fail));
+    const timer = inbox.timer(clock, 'retry.due');
+    definitions.retryLater = inbox.callback('definitions.postponed', () =>
+      timer.set(definitionsRetryMs, retry),
+    );
+    systemApps.helperAnswers = retry;
+
+    // The apps of a healed member wait until it has its version again.
+    let isDue = true;
+    const look = ({ context: { appsWait = false } }: ReturnType<typeof supervisor.getSnapshot>) => {
+      const begins = isDue && !appsWait;
+      isDue = appsWait;
+      if (begins) apply();
+    };
+    const subscriptions = [
+      // `createGroveSystem` reports a failure of the supervisor.
+      supervisor.subscribe({ next: look, error: () => {} }),
+      supervisor.on('grove.retry-asked', ({ param }) => param === null && retry()),
+    ];
+    look(supervisor.getSnapshot());
+    return () => {
+      for (const subscription of subscriptions) subscription.unsubscribe();
+    };
+  });
+}

@@ -1,0 +1,76 @@
+/** The first part of a start: opens the data directory, with the store and the node's keys. */
+import type { GroveSystem } from '../../../actors/index.ts';
+import { closeToGroup, refuseUnsafeLinks } from '../../files/index.ts';
+import type { Problem } from '../../operator/index.ts';
+import { problemOf } from '../../protocol/index.ts';
+import { HealingStore, type NodeStore } from '../../store/index.ts';
+import { createVerifier, hasIdentity } from '../../transport/index.ts';
+import { AppsKey } from '../apps-key.ts';
+import { restoreListening } from '../default-listening.ts';
+import type { NodeLog } from '../log.ts';
+import type { NodeOptions } from '../node.ts';
+import { checkKeyFiles, loadNodeIdentity, machineRecordOf, ownRecord } from '../node-keys.ts';
+import type { OpenParts } from '../open-parts.ts';
+import { networkDiskProblems } from '../problems/network-disk.ts';
+import { systemClock } from '../system-ports.ts';
+
+export interface Disk {
+  readonly store: NodeStore;
+  readonly identity: ReturnType<typeof loadNodeIdentity>;
+  readonly appsKey: AppsKey;
+  /** An earlier start has moved the node from loopback to all addresses. */
+  readonly wasEverywhere: boolean;
+  problems(system: GroveSystem): readonly Problem[];
+}
+
+export async function openDisk(
+  { dataDir, join }: Pick<NodeOptions, 'dataDir' | 'join'>,
+  log: NodeLog,
+  opened: OpenParts,
+): Promise<Disk> {
+  refuseUnsafeLinks(dataDir);
+  closeToGroup(dataDir);
+  const record = ownRecord(dataDir);
+  const keeping = new HealingStore({
+    directory: dataDir,
+    record,
+    log: (message, details) => log.info(details, message),
+    warn: (message, details) => log.warn(details, message),
+    clock: systemClock,
+    verify: createVerifier(),
+    isUsed: hasIdentity(dataDir),
+    hasToken: join !== undefined,
+  });
+  opened.add(keeping);
+  const { store } = keeping;
+  const identity = loadNodeIdentity(dataDir, record, log);
+  const wasEverywhere = restoreListening(dataDir, record, keeping, log);
+  const appsKey = new AppsKey(dataDir, record, store.apps, log);
+  await keeping.keepRecord(machineRecordOf(dataDir, identity, appsKey));
+  keeping.watch((news) => {
+    if (news === 'checked') checkKeyFiles(dataDir, identity, log);
+  });
+  const networkDisk = networkDiskProblems(dataDir, log);
+  const problems = (system: GroveSystem) => [...networkDisk, ...repairProblems(store, system)];
+  return { store, identity, appsKey, wasEverywhere, problems };
+}
+
+/** Tells operators what the store has repaired while it was opened. */
+export function announceRepair({ repaired }: NodeStore, { events }: GroveSystem): void {
+  if (repaired === null) return;
+  const { parts, seq, lostSeq } = repaired;
+  events.append({ type: 'grove.store-repaired', parts, seq, lost_seq: lostSeq });
+}
+
+// i[impl daemon.repaired]
+/** Until the next start, because only the operator can look at the disk. */
+function repairProblems(store: NodeStore, { supervisor }: GroveSystem): readonly Problem[] {
+  if (store.repaired === null) return [];
+  const { parts, seq, lostSeq } = store.repaired;
+  const current = supervisor.getSnapshot().context.standing?.version.seq ?? 0;
+  if (lostSeq !== null && current < lostSeq) return [problemOf('store-repaired', parts, { seq, lostSeq })];
+  // Earlier versions have no second copy: they stay damaged, which is a problem of its own.
+  const isHistoryDamaged = store.damaged().some(({ table }) => table === 'grove_versions');
+  const repaired = parts.filter((part) => part !== 'history' || !isHistoryDamaged);
+  return repaired.length === 0 ? [] : [problemOf('store-repaired', repaired, null)];
+}

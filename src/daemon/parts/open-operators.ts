@@ -1,0 +1,128 @@
+/** Serves operators and new machines on the endpoint: their keys, the methods, and the feeds of the page. */
+import { whenStoreFails } from '../../../actors/index.ts';
+import { ownHostname } from '../../files/index.ts';
+import type { FeedHub } from '../../inspector/index.ts';
+import {
+  type AuthorisedKeys,
+  type NodeControl,
+  type OperatorServer,
+  openAuthorisedKeys,
+  type Problem,
+  packageVersion,
+  refuse,
+  serveOperators,
+} from '../../operator/index.ts';
+import type { NodeStore } from '../../store/index.ts';
+import type { Endpoint } from '../../transport/index.ts';
+import { debugState } from '../control/debug-state.ts';
+import type { DefinitionsDirectory } from '../definitions-directory.ts';
+import type { NodeLog } from '../log.ts';
+import type { NodeOptions } from '../node.ts';
+import { offerFeeds } from '../node-inspector.ts';
+import { keepLocalKey } from '../node-keys.ts';
+import type { OpenParts } from '../open-parts.ts';
+import { leaderClockAhead } from '../problems/leader-clock.ts';
+import { keysProblems } from '../problems/operator-keys.ts';
+import { describeSettings } from '../settings-table.ts';
+import { systemClock, uptimeMs } from '../system-ports.ts';
+import type { Network } from './open-network.ts';
+import type { Running } from './start-system.ts';
+
+interface OperatorParts {
+  readonly store: NodeStore;
+  readonly network: Network;
+  readonly running: Running;
+  readonly control: NodeControl;
+  readonly definitions: DefinitionsDirectory;
+  readonly log: NodeLog;
+  uptimeSeconds(): number;
+  /** Null without the inspector, and until it is served. */
+  hub(): FeedHub | null;
+}
+
+export interface Operators {
+  readonly server: OperatorServer;
+  problems(): readonly Problem[];
+}
+
+export function openOperators(options: NodeOptions, parts: OperatorParts, opened: OpenParts): Operators {
+  const { dataDir } = options;
+  const { store, network, running, control, definitions, log, uptimeSeconds, hub } = parts;
+  const { endpoint, signer } = network;
+  const { system, transport, apps } = running;
+  const keys = opened.add(openKeys(dataDir, store, log));
+  const feeds = offerFeeds(
+    () => ({ dataDir, log, endpoint, system, control, operators: server, uptimeSeconds }),
+    hub,
+  );
+  const server: OperatorServer = serveOperators({
+    openFeed: feeds.open,
+    endpoint,
+    control,
+    keys,
+    version: packageVersion(),
+    hostname: ownHostname(),
+    uptimeSeconds,
+    surroundings: () => surroundingsOf(options, parts),
+    dialableAddresses: () => transport.addresses(),
+    enrolments: store.enrolments,
+    passing: { lines: system.enrolments, signer, elapsedMs: uptimeMs },
+    wasRevoked: (fingerprint) => store.formerMembers().some((former) => former.fingerprint === fingerprint),
+    now: () => systemClock.now(),
+    elapsedMs: uptimeMs,
+    debug: (seconds) =>
+      debugState({ system, endpoint, configuration: describeSettings(options), hub }, seconds),
+    reload: () =>
+      options.reload?.({
+        applyDefinitions: (directory) => {
+          apps.system.appsDir = directory;
+          return definitions.apply(directory, control.apps);
+        },
+      }) ?? Promise.resolve(noConfiguration),
+    reportFault: (method, error) => log.error({ method, err: error }, 'a request failed inside the node'),
+  });
+  opened.add(server);
+  opened.add(feeds);
+  return { server, problems: () => keysProblems(keys, server.revokedKeys?.()) };
+}
+
+const noConfiguration = refuse(
+  'requirements_invalid',
+  'this node runs inside another program, which gives it its options: there is no config file to read again. To change them, call `close` and then `startNode`',
+);
+
+function openKeys(dataDir: string, store: NodeStore, log: NodeLog): AuthorisedKeys {
+  return openAuthorisedKeys({
+    dataDirectory: dataDir,
+    store: store.operatorKeys,
+    localFingerprint: keepLocalKey(dataDir, store.care, log),
+    report: (problem) => log.warn({ problem }, 'authorized_keys'),
+  });
+}
+
+function surroundingsOf(options: NodeOptions, { store, network: { endpoint }, running }: OperatorParts) {
+  const { system, apps } = running;
+  return {
+    carriers: unusedCarriers(options, endpoint),
+    ...narrowPathsOf(endpoint),
+    ...(options.helper !== undefined && {
+      helper: { socket: options.helper, is_silent: apps.system.helperState() === 'silent' },
+    }),
+    leader_clock_ahead_secs: whenStoreFails(
+      () => leaderClockAhead({ system, store, clock: systemClock }),
+      () => null,
+    ),
+  };
+}
+
+/** Why a carrier is not used; null for one that is. */
+function unusedCarriers({ quic = true, tcp = true }: NodeOptions, { missing }: Endpoint) {
+  const why = (name: 'quic' | 'tcp', isOn: boolean) =>
+    isOn ? (missing.find(({ carrier }) => carrier === name)?.detail ?? null) : 'switched off';
+  return { quic: why('quic', quic), tcp: why('tcp', tcp) };
+}
+
+function narrowPathsOf({ narrowPaths = [] }: Endpoint) {
+  const paths = narrowPaths.map(({ address, isCertain }) => ({ address, is_certain: isCertain }));
+  return paths.length === 0 ? {} : { narrow_paths: paths };
+}

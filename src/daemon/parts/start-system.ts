@@ -1,0 +1,147 @@
+/** Makes the ports of a real machine, and starts the supervisor on them. */
+import { type InspectionEvent, toObserver } from 'xstate';
+import { createGroveSystem, type GrovePorts, type NodeSystem } from '../../../actors/index.ts';
+import { ownHostname } from '../../files/index.ts';
+import { type Problem, packageVersion } from '../../operator/index.ts';
+import type { SelfDiagnosis } from '../../ports/index.ts';
+import { inboundLinksMaxFor, problemOf } from '../../protocol/index.ts';
+import { openBlockFiles } from '../../store/index.ts';
+import { brotli, createGroveLinks, type Endpoint } from '../../transport/index.ts';
+import { writeAddressFile } from '../address-file.ts';
+import { type AppPorts, createAppPorts } from '../app-ports.ts';
+import { mayGoBack } from '../downgrade-window.ts';
+import { apart } from '../library/apart.ts';
+import type { NodeLog } from '../log.ts';
+import type { NodeOptions } from '../node.ts';
+import type { OpenParts } from '../open-parts.ts';
+import { UnlistedMembers } from '../problems/unlisted-members.ts';
+import type { SystemApps } from '../system-apps.ts';
+import { systemClock, systemHost, systemRandom } from '../system-ports.ts';
+import type { Disk } from './open-disk.ts';
+import type { Network } from './open-network.ts';
+
+type GroveLinks = ReturnType<typeof createGroveLinks>;
+
+interface SystemParts {
+  readonly disk: Disk;
+  readonly network: Network;
+  readonly log: NodeLog;
+  /** The inspector's view of the actors. */
+  readonly observer: ((event: InspectionEvent) => void) | undefined;
+  diagnose(): SelfDiagnosis;
+}
+
+export interface Running {
+  readonly system: NodeSystem;
+  readonly transport: GroveLinks;
+  readonly apps: AppPorts;
+  problems(): readonly Problem[];
+}
+
+export function startSystem(options: NodeOptions, parts: SystemParts, opened: OpenParts): Running {
+  const { dataDir, advertise = [], inboundLinksMax } = options;
+  const { disk, network, log, diagnose } = parts;
+  const { store } = disk;
+  const { endpoint, signer } = network;
+  const clock = systemClock;
+  const unlisted = new UnlistedMembers(store, clock);
+  const connectionsMaxFor = (peer: string): number =>
+    inboundLinksMaxFor(peer, system.standing, inboundLinksMax);
+  const transport = unlisted.watching(createGroveLinks(endpoint, { advertise, connectionsMaxFor }));
+  const apps = createAppPorts(dataDir, signer.fingerprint, log, store.apps, options.helper);
+  const addressFile = writeAddressFile({
+    dataDir,
+    listening: endpoint.listening,
+    clock,
+    log,
+    keepsSpare: true,
+  });
+  opened.add({ close: addressFile.remove });
+  opened.add({ close: () => closeEnds(apps, transport, endpoint) });
+  const system = createSystem(options, parts, {
+    clock,
+    random: systemRandom,
+    host: { ...hostOf(endpoint, transport, apps.system), diagnoseSelf: diagnose },
+    transport,
+    store,
+    signer,
+    compressor: brotli,
+    blocks: openBlockFiles({
+      dataDirectory: dataDir,
+      warn: (message, details) => log.warn(details, message),
+      isPinned: () => mayGoBack(dataDir),
+    }),
+    ...apps.ports,
+    secrets: disk.appsKey.guarding(apps.ports.secrets),
+  });
+  opened.add({ close: () => system.awaitCommands().then(system.stop) });
+  apps.system.appsDir = options.appsDir ?? null;
+  apps.system.helperChanged = system.reportFacts;
+  const problems = () => [
+    ...helperProblems(apps.system),
+    ...addressFile.problems(),
+    ...unlisted.problems({ system, ownFingerprint: signer.fingerprint }),
+  ];
+  return { system, transport, apps, problems };
+}
+
+function hostOf(endpoint: Endpoint, transport: GroveLinks, systemApps: SystemApps) {
+  return {
+    ...systemHost,
+    name: ownHostname,
+    addresses: () => transport.addresses(),
+    helperState: () => systemApps.helperState(),
+    brokenPackages: () => systemApps.dpkg.broken,
+    // To the actors, a move of the endpoint is a change of the network: they tell the members the new addresses.
+    networkState: () => `${systemHost.networkState()}\n${endpoint.listening}`,
+  };
+}
+
+function helperProblems(systemApps: SystemApps): readonly Problem[] {
+  const packages = systemApps.dpkg.broken;
+  return [
+    ...(systemApps.helperState() === 'silent' ? [problemOf('helper-silent', null)] : []),
+    ...(packages.length > 0 ? [problemOf('dpkg-broken', { packages })] : []),
+  ];
+}
+
+function createSystem(
+  options: NodeOptions,
+  { network, log, observer }: SystemParts,
+  ports: GrovePorts,
+): NodeSystem {
+  const { failed } = options;
+  const isUnheard = options.log?.error == null && typeof failed !== 'function';
+  const given = toObserver(options.inspect).next;
+  const observers = [given && apart(given), observer].filter((one) => one !== undefined);
+  const inspect = (event: InspectionEvent) => {
+    for (const observe of observers) observe(event);
+  };
+  return createGroveSystem({
+    ports,
+    program: packageVersion(),
+    log: { warn: (message, details) => log.warn(details, message) },
+    listensOnLoopback: network.reach().onLoopback,
+    strictTimestampWindow: options.strictTimestampWindow ?? false,
+    ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
+    metered: options.metered,
+    inboundLinksMax: options.inboundLinksMax,
+    files: { storeBytesMax: options.filesMax, bytesPerSecond: options.filesRate },
+    ...(observers.length === 0 ? {} : { inspect }),
+    beginsAgain: typeof failed !== 'function',
+    // i[impl library.gives-up]
+    failed: (detail, isRepeated) => {
+      log.error({ detail }, 'the node cannot go on');
+      if (isUnheard && !isRepeated)
+        process.emitWarning(`the Grove node in ${options.dataDir} has given up: ${detail}`, 'GroveWarning');
+      if (typeof failed === 'function') failed(detail);
+    },
+  });
+}
+
+/** The store stays open until no command of an app runs. */
+async function closeEnds(apps: AppPorts, transport: GroveLinks, endpoint: Endpoint) {
+  const appsClosed = apps.close();
+  transport.unregister();
+  await Promise.all([appsClosed, endpoint.close()]);
+}

@@ -1,0 +1,109 @@
+/** The actors that the daemon adds to the supervisor, on whole nodes with a virtual clock. */
+import { expect, it, onTestFinished } from 'vitest';
+import { type AnyActorRef, createMachine, fromCallback } from 'xstate';
+import { callbackActor, supervise } from '../../../actors/index.ts';
+import { daemonActorProblems } from '../../../src/daemon/daemon-actors.ts';
+import { TestGrove } from '../../actors/test-grove.ts';
+import { codesOf, expectToFollow, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';
+
+function mistake(): never {
+  throw new Error('a mistake of ours');
+}
+
+/** An actor that throws at every event, and counts its starts and clean-ups. */
+function brittle() {
+  const counts = { started: 0, cleanedUp: 0 };
+  const logic = fromCallback(({ receive }) => {
+    counts.started += 1;
+    receive(mistake);
+    return () => {
+      counts.cleanedUp += 1;
+    };
+  });
+  return { counts, logic };
+}
+
+function nodeOnVirtualClock() {
+  const grove = new TestGrove();
+  onTestFinished(() => grove.close());
+  const { system, store } = grove.node(1);
+  const child = (name: string): AnyActorRef => system.supervisor.system.get(name);
+  const problems = () => daemonActorProblems(system, store).map(({ message }) => message);
+  return { grove, supervisor: system.supervisor, child, problems };
+}
+
+// i[verify daemon.actors-fail]
+it('an actor that keeps throwing is cleaned up, replaced ever later, and a problem until it has worked for a minute', () => {
+  const { grove, supervisor, child, problems } = nodeOnVirtualClock();
+  const { counts, logic } = brittle();
+  supervise(supervisor, { brittle: logic, unused: false });
+  for (const [failures, pauseMs] of [1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 64_000].entries()) {
+    expect(problems()).toHaveLength(failures < 3 ? 0 : 1);
+    child('brittle').send({ type: 'anything' });
+    grove.advance(pauseMs - 1);
+    expect(counts).toEqual({ started: failures + 1, cleanedUp: failures + 1 });
+    grove.advance(1);
+  }
+  expect(supervisor.getSnapshot().context).toMatchObject({ restarts: 0, failure: null });
+  expect(problems()).toEqual([expect.stringMatching(/brittle keeps failing.*a mistake of ours/)]);
+  grove.advance(60_000);
+  expect([counts.started, problems()]).toEqual([8, []]);
+});
+
+it('the children of a chart that throws are cleaned up', () => {
+  const { supervisor, child } = nodeOnVirtualClock();
+  const { counts, logic } = brittle();
+  supervise(supervisor, {
+    chart: createMachine({ invoke: { src: logic }, on: { '*': { actions: mistake } } }),
+  });
+  child('chart').send({ type: 'anything' });
+  expect(counts).toEqual({ started: 1, cleanedUp: 1 });
+});
+
+it('an actor that waits for its replacement is not started after a close', () => {
+  const { grove, supervisor, child } = nodeOnVirtualClock();
+  const { counts, logic } = brittle();
+  const actors = supervise(supervisor, { brittle: logic });
+  child('brittle').send({ type: 'anything' });
+  actors.close();
+  grove.advance(10_000);
+  expect(counts.started).toBe(1);
+});
+
+// i[verify daemon.actors-fail]
+it('nodes whose actors throw at every start go on publishing and applying', async () => {
+  const [leader, member] = (await groveOf('clinic')) as [OperatedNode, OperatedNode];
+  for (const { system } of [leader, member]) {
+    supervise(system.supervisor, {
+      callback: callbackActor(mistake),
+      chart: createMachine({ entry: mistake }),
+    });
+    for (let round = 0; round < 6; round += 1)
+      for (const name of ['callback', 'chart']) system.supervisor.send({ type: 'replacement.due', name });
+  }
+  await leader.run('set', 'motd', 'hello');
+  await expectToFollow(leader, member);
+  for (const node of [leader, member])
+    expect(codesOf(node).filter((code) => code !== 'loopback-only')).toEqual([
+      'actor-failing',
+      'actor-failing',
+    ]);
+});
+
+// i[verify daemon.actors]
+it('the actors rest while the node has given up, begin again with it, and are the first to stop at a close', async () => {
+  const log = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+  const node = await operatedNode({ log, metrics: '127.0.0.1:0' });
+  const { supervisor } = node.system;
+  const definitions = (): AnyActorRef | undefined => supervisor.getSnapshot().children.definitions;
+  const first = definitions();
+  const broken = { type: 'xstate.error.actor.tree', actorId: 'tree', error: new Error('a mistake') };
+  for (let count = 0; count < 6; count += 1) supervisor.send(broken as never);
+  expect([first?.getSnapshot().status, definitions()]).toEqual(['stopped', undefined]);
+  supervisor.send({ type: 'beginning.due' });
+  await expect.poll(() => definitions()?.getSnapshot().status).toBe('active');
+  const second = definitions();
+  const closed = node.close();
+  expect([second?.getSnapshot().status, supervisor.getSnapshot().value]).toEqual(['stopped', 'outside']);
+  await closed;
+});
