@@ -89,7 +89,7 @@ function tryInstallations() {
 
 /** @param {User} user */
 function tryFile(user) {
-  run(user, documented('in your project, from a packed file'));
+  run(user, documented('in your project, from a packed file', 'docs/embedding.md'));
   checkPrograms(user);
   checkImport(user);
   writeFileSync(join(user.cwd, 'gossip.test.mts'), simulationExample);
@@ -125,9 +125,12 @@ function tryCure(user) {
   checkImport(user);
 }
 
-/** @param {string} comment */
-function documented(comment) {
-  return new PageBlocks('docs/embedding.md').take(comment);
+/**
+ * @param {string} comment
+ * @param {string} [page]
+ */
+function documented(comment, page = 'docs/reference/embedding.md') {
+  return new PageBlocks(page).take(comment);
 }
 
 /**
