@@ -1,13 +1,30 @@
 /** The daemon's side of the ports: the system's clock, generator, network interfaces and event loop. */
 import { randomBytes, randomUUID } from 'node:crypto';
+import { clearTimeout as clearRealTimeout, setTimeout as setRealTimeout } from 'node:timers';
 import { namedZone, systemTimeZone } from '../apps/index.ts';
 import { ownInterfaces, uptimeSeconds } from '../files/index.ts';
 import type { Clock, Host, Random } from '../ports/index.ts';
 import { coalescingTimers } from './coalescing-timers.ts';
 
+// i[impl library.yields]
+/**
+ * A timer of at most a millisecond waits for no time: it gives the event loop a turn, often in the middle of a request. The fake
+ * timers of a program's tests would hold that request for ever. They replace the global functions, and not the imported ones.
+ */
+class Turn {
+  readonly timeout: NodeJS.Timeout;
+
+  constructor(callback: () => void) {
+    this.timeout = setRealTimeout(callback);
+  }
+}
+
 const exactClock: Clock = {
-  setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
-  clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout | undefined),
+  setTimeout: (callback, delayMs) => (delayMs <= 1 ? new Turn(callback) : setTimeout(callback, delayMs)),
+  clearTimeout: (handle) =>
+    handle instanceof Turn
+      ? clearRealTimeout(handle.timeout)
+      : clearTimeout(handle as NodeJS.Timeout | undefined),
   now: () => Date.now(),
   monotonicMs: () => performance.now(),
 };
