@@ -50,9 +50,12 @@ export async function groveOf(...labels: readonly string[]): Promise<OperatedNod
 }
 
 /** The node again, with its data directory and its address. */
-export async function restarted({ close, dataDir, listening }: OperatedNode): Promise<OperatedNode> {
+export async function restarted(
+  { close, dataDir, listening }: OperatedNode,
+  options: Partial<NodeOptions> = {},
+): Promise<OperatedNode> {
   await close();
-  return operatedNode({ dataDir, listen: listening });
+  return operatedNode({ ...options, dataDir, listen: listening });
 }
 
 export function payloadOf({ control }: OperatedNode): Payload {
