@@ -192,8 +192,8 @@ function derivedForNewLeader(
 function lossOf({ by, code, reason }: LinkEnded, sinceMs: number): Omit<LostLink, 'fp'> | null {
   if (by !== 'peer' && reason === tooOldForCapacity) return { sinceMs, hasLeft: false, isTooOld: true };
   const hasLeft = by === 'peer' && code === closeCodes.ok && reason === leavingReason;
-  const isLost = by === 'transport' || (by === 'peer' && code === closeCodes.shuttingDown);
-  return hasLeft || isLost ? { sinceMs, hasLeft } : null;
+  if (by === 'peer' && code === closeCodes.shuttingDown) return { sinceMs, hasLeft, hasStopped: true };
+  return hasLeft || by === 'transport' ? { sinceMs, hasLeft } : null;
 }
 
 /**

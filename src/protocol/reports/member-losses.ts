@@ -8,6 +8,8 @@ export interface LostLink {
   readonly sinceMs: number;
   /** The member said that it leaves the grove. */
   readonly hasLeft: boolean;
+  /** The member said that it stops. Reports do not carry this, so only the node at the other end of the link knows it. */
+  readonly hasStopped?: true;
   /** Its join was refused, because its program does not support the raised capacity. */
   readonly isTooOld?: true;
   /** A report has named this loss. Noted only while the node has more losses than a report holds. */
@@ -34,6 +36,7 @@ export interface Loss {
   /** The earliest time at which this node could learn of the loss. The member counted as heard until then. */
   readonly knownMs: number;
   readonly hasLeft: boolean;
+  readonly hasStopped?: true;
   readonly isTooOld?: true;
   /** No node saw the member's link end. The leader has lost its way to the member, which may well run. */
   readonly isPresumed?: boolean;
@@ -82,8 +85,9 @@ export function lossesOf(
     const others = losses.get(link.fp);
     // This node's own time is exact. A much later loss elsewhere means that the member ran on without this link.
     if (others !== undefined && others.knownMs > link.sinceMs + noticedWithinMs) continue;
-    const { sinceMs, hasLeft, isTooOld } = link;
-    losses.set(link.fp, { sinceMs, knownMs: sinceMs, hasLeft, ...(isTooOld && { isTooOld }) });
+    const { sinceMs, hasLeft, hasStopped, isTooOld } = link;
+    const how = { hasLeft, ...(hasStopped && { hasStopped }), ...(isTooOld && { isTooOld }) };
+    losses.set(link.fp, { sinceMs, knownMs: sinceMs, ...how });
   }
   return losses;
 }
