@@ -13,6 +13,7 @@ import { apart } from './library/apart.ts';
 import type { WarnProgram } from './library/warn-program.ts';
 import type { NodeLog } from './log.ts';
 import type { NodeOptions } from './node.ts';
+import { notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
 import type { SystemApps } from './system-apps.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
 import { provideTokenJoin, tokenJoinProblems } from './token-join.ts';
@@ -30,7 +31,10 @@ interface ActorParts {
 }
 
 // i[impl daemon.actors]
-export function daemonActors({ join, joinRefused, helper }: NodeOptions, parts: ActorParts): DaemonActors {
+export function daemonActors(
+  { join, joinRefused, helper, notify, notifyAfter }: NodeOptions,
+  parts: ActorParts,
+): DaemonActors {
   const { system, control, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
   const refused = typeof joinRefused === 'function' ? apart(joinRefused) : undefined;
   const isHealed = () => store.notes().wayBack != null;
@@ -38,6 +42,7 @@ export function daemonActors({ join, joinRefused, helper }: NodeOptions, parts: 
   return {
     definitions: definitionsActor({ definitions, systemApps, apps: control.apps, supervisor, clock }),
     dpkgWatch: helper !== undefined && dpkgWatchActor(systemApps.dpkg, clock, system.reportFacts),
+    notifier: provideNotifier({ system, control, store, clock, log }, { notify, notifyAfter }),
     tokenJoin:
       join !== undefined &&
       provideTokenJoin({ join, endpoint, signer, control, store, random, log, warn, refused, isHealed }),
@@ -47,6 +52,7 @@ export function daemonActors({ join, joinRefused, helper }: NodeOptions, parts: 
 /** The problems that these actors have found, and those of an actor that keeps failing. */
 export function daemonActorProblems({ supervisor }: NodeSystem, store: NodeStore): readonly Problem[] {
   return [
+    ...notifierProblems(supervisor.system.get('notifier')),
     ...tokenJoinProblems(supervisor.system.get('tokenJoin'), store),
     ...failingDaemonActors(supervisor.getSnapshot().context).map((actor) =>
       problemOf('actor-failing', actor),

@@ -79,6 +79,10 @@ export interface NodeOptions {
   readonly join?: string;
   /** Called when `join` is no token. A node whose token the leader refuses asks again. */
   readonly joinRefused?: (message: string) => void;
+  /** An `http` or `https` URL, to which the node posts a message when something breaks, and when it is over. */
+  readonly notify?: string;
+  /** In seconds, from 1: how long a finding must last, or be gone, before a message. Default: 300. */
+  readonly notifyAfter?: number;
   /** Answers `seedling-ctl reload`. Absent: the options are a program's, and the request is refused. */
   readonly reload?: (node: ReloadableNode) => Promise<MethodOutcome>;
   readonly log?: NodeLog;

@@ -4,6 +4,7 @@
  * The row `log_level` is `SEEDLING_LOG_LEVEL` and `logLevel`.
  */
 import * as z from 'zod';
+import { graceSecondsDefault } from '../fleet/index.ts';
 import {
   type AddressKind,
   announceFirstBytesMax,
@@ -102,7 +103,13 @@ function isPath(text: string): boolean {
   return /^(?:~?\/|~$)/.test(text);
 }
 
-// i[impl daemon.configuration]
+const notifyRule = 'must be an http or https URL';
+
+export function isHttpUrl(text: unknown): boolean {
+  return typeof text === 'string' && /^https?:\/\/\S+$/i.test(text) && URL.canParse(text);
+}
+
+// i[impl daemon.configuration] i[impl notify.secret]
 /** In the order of the help. */
 export const settingsTable = {
   listen: {
@@ -193,6 +200,19 @@ export const settingsTable = {
         context.addIssue({ code: 'custom', message: `is neither a token nor a full path: ${token.reason}` });
     }),
     redact: (text) => (isPath(text) ? text : '[secret]'),
+  },
+  notify: {
+    flag: '--notify <url>',
+    help: 'post a message to this http or https URL when something breaks, and when it is over',
+    form: 'text',
+    schema: z.string(notifyRule).refine(isHttpUrl, notifyRule),
+    redact: (text) => (isHttpUrl(text) ? `${new URL(text).hostname} [secret]` : '[secret]'),
+  },
+  notify_after: {
+    flag: '--notify-after <seconds>',
+    help: `how long a finding must last, or be gone, before a message (default: ${graceSecondsDefault})`,
+    ...wholeNumber(1, Number.MAX_SAFE_INTEGER, 'must be a whole number of seconds, from 1'),
+    whenAbsent: graceSecondsDefault,
   },
   inspect: {
     flag: '--inspect [addr:port]',

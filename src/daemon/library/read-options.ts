@@ -7,7 +7,7 @@
 import { fileURLToPath } from 'node:url';
 import { silentNodeLog } from '../log.ts';
 import type { NodeOptions } from '../node.ts';
-import { type Setting, settingRows, settingsTable, truth } from '../settings-table.ts';
+import { isHttpUrl, type Setting, settingRows, settingsTable, truth } from '../settings-table.ts';
 import { logApart } from './apart.ts';
 import { callback, type Fields, orNull, plain, refuseMisshapen, text } from './plain-shape.ts';
 import { programWarner } from './warn-program.ts';
@@ -22,6 +22,10 @@ const shape: Fields = {
   ...Object.fromEntries(rows.map(({ field, form }) => [`${field}?`, shapeOfForm[form]])),
   'appsDir?': orNull(text),
   'helper?': text,
+  'notify?': plain('an http or https URL', isHttpUrl),
+  'notifyAfter?': orNull(
+    plain('at least 1 second', (value) => typeof value !== 'symbol' && !(Number(value) < 1)),
+  ),
   'log?': orNull({ info: callback }),
   'limits?': plain('an object of positive whole numbers', (value) =>
     Object.values(value ?? {}).every((limit) => Number.isSafeInteger(limit) && Number(limit) > 0),

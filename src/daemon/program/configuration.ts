@@ -111,7 +111,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
     .configureOutput({
       writeOut: (out) => (text += fitColumns(out, columnsDefault)),
       getOutHelpWidth: () => Number.POSITIVE_INFINITY,
-      writeErr: (out) => (text += withoutCredentials(out)),
+      writeErr: (out) => (text += withoutUrlSecrets(out)),
     });
   try {
     command.parse([...argv], { from: 'user' });
@@ -183,14 +183,14 @@ function readFile(
   throw new ConfigurationError(describeProblems([withoutSecretLine(problem, text, rule)], path));
 }
 
-/** A problem may quote any piece of its line. Of a line that may have a password, it says only the `rule` that was broken. */
+/** A problem may quote any piece of its line. Of a line that may have a password or a secret URL, it says only the `rule` that was broken. */
 function withoutSecretLine(
   problem: FileProblem,
   text: string,
   rule = 'may not be read as it was meant: write NAME: "VALUE" at the start of the line. It is not shown, because it may have a password',
 ): FileProblem {
   const line = text.split('\n')[problem.line - 1] ?? '';
-  if (!/:.*\S@|proxy\W+http/i.test(line)) return problem;
+  if (!/:.*\S@|proxy\W+http|notify\b|\/\/[^/?\s]*[/?]\S/i.test(line)) return problem;
   return { ...problem, field: /^\w+$/.test(problem.field) ? problem.field : 'this line', problem: rule };
 }
 
@@ -214,6 +214,11 @@ function noSuchSetting([key = '']: readonly string[]): string {
   return `is no option: ${didYouMean(key, names) ?? `there are ${names.join(', ')}`}`;
 }
 
+/** For a text that may have the URL of `notify` in the wrong place, such as behind a mistyped flag. */
+function withoutUrlSecrets(text: string): string {
+  return withoutCredentials(text.replace(/(\/\/[^/?#\s]*)[/?#][^\s']+/g, '$1/…'));
+}
+
 const shownCharactersMax = 60;
 
 /** `sourceName`: the flag or the variable that contains the option. */
@@ -227,7 +232,7 @@ function checked(settings: object, sourceName: (row: SettingRow) => string | und
   const value = Array.isArray(given) ? given[Number(issue.path[1])] : given;
   const isShown = row.redact === undefined && value !== undefined && showsValue(issue);
   const written = isShown
-    ? ` (it is \`${printable(withoutCredentials(String(value)), shownCharactersMax)}\`)`
+    ? ` (it is \`${printable(withoutUrlSecrets(String(value)), shownCharactersMax)}\`)`
     : '';
   throw new ConfigurationError(`${sourceName(row)} ${issue.message}${written}`);
 }

@@ -56,6 +56,38 @@ it.each([
   expect(() => read(file, ...argv)).toThrow(/^(?!.*(?:ana:|hunter)).*(?:yaml:\d|--)/s);
 });
 
+const hook = 'https://chat.example.org/hooks/hunter2?key=hunter3';
+
+// i[verify notify.secret]
+it('a bug report has only the host of the URL of notify', () => {
+  const notify = hook.replace('//', '//ana:hunter1@');
+  expect(describeSettings(read(`notify: ${notify}`))).toMatchObject({
+    notify: 'chat.example.org [secret]',
+    notifyAfter: 300,
+  });
+});
+
+// i[verify notify.secret]
+it.each([
+  [`notify: ${hook.replace('https', 'ftp')}`],
+  ['notify: chat.example.org/hooks/hunter2'],
+  [`notify: [${hook}, ${hook}]`],
+  [`notify: "${hook}`],
+  [`notify:\n  - ${hook}`],
+  [`notify:\n  ${hook}: 1`],
+  [`quic: true\nnotify:${hook}`],
+  [`quic: true\n${hook}`],
+  [`notify: ${hook}\nnotify: ${hook}`],
+  [`notfy: ${hook}`],
+  [`notify_after: ${hook}`],
+  ['', `--notfy=${hook}`],
+  ['', '--notify', 'chat.example.org/hooks/hunter2'],
+  ['', '--notify-after', hook],
+  ['', '--notify-after', '0'],
+])('a mistake is refused without the URL of notify: %j %j', (file, ...argv) => {
+  expect(() => read(file, ...argv)).toThrow(/^(?!.*hunter).*(?:yaml:\d|--)/s);
+});
+
 // i[verify daemon.check]
 it.each([
   ['listen: 198.51.100.77:7891', /listen names .* no such address/],

@@ -1,0 +1,82 @@
+/**
+ * Tells people when something breaks. It looks at the node at a steady pace, and posts one message for a look that has news.
+ *
+ * The looks go on in every state, because they measure how long a finding lasts. After a failed post the notifier pauses, and the
+ * first look after the pause brings the next try. What was told is kept outside, because this actor may be replaced at any time.
+ */
+import { assign, raise, setup } from 'xstate';
+import { graceSecondsDefault } from '../../src/fleet/index.ts';
+import { expectType } from '../changes.ts';
+import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
+import type { NewsLooked, PostEnded } from './notifier-events.ts';
+
+export interface NotifierContext {
+  /** Posts that have failed in a row. */
+  readonly failures: number;
+  /** Of the last failure. */
+  readonly cause: string | null;
+}
+
+export type NotifierEvent = NewsLooked | PostEnded | { readonly type: 'look.due' };
+
+const lookMsMin = 1_000;
+const lookMsMax = 10_000;
+const pauseMsMax = 5 * 60_000;
+const postTimeoutMs = 10_000;
+
+// i[impl notify.pace]
+/** A pause ends between two looks, so the retries come one, two, four … looks apart. */
+export function notifierDelays(graceMs: number) {
+  const look = Math.max(lookMsMin, Math.min(lookMsMax, graceMs / 2));
+  return {
+    look,
+    postTimeout: postTimeoutMs,
+    pause: ({ context }: { readonly context: NotifierContext }) =>
+      Math.min(pauseMsMax, look * 2 ** (context.failures - 1)) - look / 2,
+  };
+}
+
+export const notifierMachine = setup({
+  types: { context: {} as NotifierContext, events: {} as NotifierEvent },
+  actors: { post: unprovidedActor('post') },
+  guards: { isDue: ({ event }) => expectType(event, 'news.looked').isDue },
+  actions: {
+    look: unprovidedAction<undefined>('look'),
+    logFailure: unprovidedAction<NotifierContext>('logFailure'),
+    planLook: raise({ type: 'look.due' }, { delay: 'look' }),
+    countFailure: assign(({ context, event }) => ({
+      failures: context.failures + 1,
+      cause: event.type === 'post.failed' ? event.cause : `no answer in ${postTimeoutMs / 1_000} s`,
+    })),
+    forgetFailures: assign({ failures: 0, cause: null }),
+  },
+  delays: notifierDelays(graceSecondsDefault * 1_000),
+}).createMachine({
+  id: 'notifier',
+  context: { failures: 0, cause: null },
+  entry: ['look', 'planLook'],
+  on: { 'look.due': { actions: ['look', 'planLook'] } },
+  initial: 'idle',
+  states: {
+    idle: {
+      entry: 'forgetFailures',
+      on: { 'news.looked': { guard: 'isDue', target: 'sending' } },
+    },
+    sending: {
+      invoke: { src: 'post', id: 'post' },
+      on: { 'post.accepted': 'idle', 'post.failed': 'failed' },
+      after: { postTimeout: 'failed' },
+    },
+    // i[impl notify.retry]
+    failed: {
+      entry: ['countFailure', { type: 'logFailure', params: ({ context }) => context }],
+      // News that has ended meanwhile is not told, and then no delivery is failing.
+      on: { 'news.looked': [{ guard: 'isDue' }, { target: 'idle' }] },
+      initial: 'pausing',
+      states: {
+        pausing: { after: { pause: 'awaitingLook' } },
+        awaitingLook: { on: { 'news.looked': { guard: 'isDue', target: '#notifier.sending' } } },
+      },
+    },
+  },
+});

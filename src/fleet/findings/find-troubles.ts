@@ -1,0 +1,185 @@
+/**
+ * Turns the verdicts of `rollout` and the problems of `status` into findings: the things that a notifier tells people about.
+ * It judges nobody anew. It only leaves out what belongs to an ordinary day, and says where the node cannot know.
+ */
+import {
+  type AppTrouble,
+  detailsOf,
+  meaningOf,
+  type ProblemCode,
+  problemEntry,
+} from '../../protocol/index.ts';
+import type { Described } from '../../protocol/problems/problem.ts';
+import { troublesOf } from '../rollouts/app-troubles.ts';
+import type { JudgedMember } from '../rollouts/grove-verdicts.ts';
+import type { Said } from '../rollouts/member-standing.ts';
+
+/** One member, one trial, or one problem's code. */
+export interface Subject {
+  readonly kind: 'member' | 'trial' | 'problem';
+  /** The member's label, the trial's number, or the problem's title. */
+  readonly name: string;
+  /** Of a member: the state in which it was found. */
+  readonly state?: string;
+}
+
+export interface Finding extends Subject {
+  /** The apps that fail, with their steps. Of `certificate-ends`, its message. Never other text of a member or a command. */
+  readonly detail?: string;
+}
+
+/** By a key that stays the same while the state and the words of a finding change. */
+export type Told = { readonly [key: string]: Subject };
+
+/** What a node knows at one moment. */
+export interface NodeView {
+  readonly ownFingerprint: string;
+  readonly leads: boolean;
+  readonly members: readonly JudgedMember[];
+  readonly problems: readonly Described<ProblemCode>[];
+  /** The code `app-held` also stands for an operator's hold. True if the node itself has given up an app. */
+  readonly hasStoppedApp: boolean;
+  readonly pausedTrial: number | null;
+}
+
+export interface Survey {
+  readonly leads: boolean;
+  readonly findings: ReadonlyMap<string, Finding>;
+  /** The keys of subjects that are known neither to be in trouble nor to be well. */
+  readonly unsure: ReadonlySet<string>;
+  /** The keys of the other members, on the leader. */
+  readonly members: ReadonlySet<string>;
+  /** The keys of the members that are away, and had said goodbye. */
+  readonly goodbyes: readonly string[];
+}
+
+/** Thousands of keys may be stored, so a member's key has only the beginning of its fingerprint. */
+const memberKey = ({ fp }: JudgedMember) => `member ${fp.slice(0, 16)}`;
+export const trialKey = (id: number) => `trial ${id}`;
+export const problemKey = (code: ProblemCode) => `problem ${code}`;
+
+const troubledStates: readonly string[] = ['off', 'silent', 'behind', 'failing'];
+/**
+ * `holding` follows each start of a leader, and ends by itself. A paused trial is a finding under its number. A delivery that
+ * fails is over by the time a message could say so.
+ */
+const quietCodes: readonly ProblemCode[] = [
+  'may-go-back',
+  'loopback-only',
+  'holding',
+  'trial-paused',
+  'notify-failing',
+];
+const appsNamedMax = 3;
+
+// i[impl notify.findings]
+/** `earlier`: what was told, and the goodbyes of the last look, which the node's reports forget at a restart. */
+export function findTroubles(
+  view: NodeView,
+  earlier: { readonly told: Told; readonly goodbyes: readonly string[] },
+): Survey {
+  const { leads, ownFingerprint, pausedTrial } = view;
+  const others = leads ? view.members.filter(({ fp }) => fp !== ownFingerprint) : [];
+  const has = (wanted: ProblemCode) => view.problems.some(({ code }) => code === wanted);
+  const isAlone = has('no-links');
+  const earlierGoodbyes = new Set(earlier.goodbyes);
+  const findings = problemFindings(view, others);
+  if (pausedTrial !== null) findings.set(trialKey(pausedTrial), { kind: 'trial', name: `${pausedTrial}` });
+  // Most problems are read from the database, so without it their absence proves nothing.
+  const unsure = new Set(
+    has('store-unreadable') ? Object.keys(earlier.told).filter((key) => !findings.has(key)) : [],
+  );
+  const goodbyes: string[] = [];
+  for (const member of others) {
+    const key = memberKey(member);
+    const { label: name, verdict, evidence } = member;
+    const isAway = verdict.state === 'off' || verdict.state === 'silent';
+    const hasSaidGoodbye =
+      isAway && (evidence.loss?.hasLeft || evidence.loss?.hasStopped || earlierGoodbyes.has(key));
+    if (hasSaidGoodbye) goodbyes.push(key);
+    // i[impl notify.alone]
+    // A leader without a link cannot tell the failure of a member from that of its own line.
+    const standing = isAlone && !hasSaidGoodbye ? 'unsure' : standingOf(member, earlier.told[key]);
+    if (standing === 'unsure') unsure.add(key);
+    if (standing !== 'troubled') continue;
+    const failures = verdict.state === 'failing' ? failuresOf(evidence.heard?.report) : [];
+    findings.set(key, { kind: 'member', name, state: verdict.state, ...appsDetail(failures) });
+  }
+  return { leads, findings, unsure, members: new Set(others.map(memberKey)), goodbyes };
+}
+
+// i[impl notify.all-clear]
+function standingOf(
+  { verdict: { state, cause }, evidence: { heard } }: JudgedMember,
+  told: Subject | undefined,
+): 'troubled' | 'well' | 'unsure' {
+  if (state === 'up-to-date') return 'well';
+  const report = cause === null ? heard?.report : undefined;
+  if (state === 'failing' && report !== undefined && isOnlyHeld(report)) {
+    // A hold is no trouble. But it stops the app's checks, so it cannot show that a failure is over.
+    const hidesFailure = told?.state === 'failing' || detailsOf(report).troubles.some(isFailure);
+    return hidesFailure ? 'unsure' : 'well';
+  }
+  if (troubledStates.includes(state)) return 'troubled';
+  // A change may wait for its window for days, and the member runs well meanwhile.
+  const rests = state === 'applying' && report !== undefined && onlyRests(report);
+  return rests ? 'well' : 'unsure';
+}
+
+function onlyRests(report: Said): boolean {
+  const troubles = troublesOf(report);
+  return troubles.length > 0 && troubles.every((one) => meaningOf(one).outcome !== 'busy' && !isFailure(one));
+}
+
+/** Whatever makes the member count as failing is a trouble of an app that an operator holds. */
+function isOnlyHeld(report: Said): boolean {
+  const { troubles } = detailsOf(report);
+  const held = troubles.flatMap(({ app, code }) => (code === 'on-hold' ? [app] : []));
+  const excused = ['app-held', ...troubles.flatMap(({ app, code }) => (held.includes(app) ? [code] : []))];
+  return (
+    held.length > 0 &&
+    failuresOf(report).length === 0 &&
+    report.problems.every((code) => excused.includes(code) || problemEntry(code)?.memberIs !== 'failing')
+  );
+}
+
+function isFailure(trouble: AppTrouble): boolean {
+  return meaningOf(trouble).isFailure === true || problemEntry(trouble.code)?.memberIs === 'failing';
+}
+
+/** Without those of held apps. */
+function failuresOf(report: Said | undefined): readonly AppTrouble[] {
+  return report === undefined ? [] : troublesOf(report).filter(isFailure);
+}
+
+// i[impl notify.quiet]
+function problemFindings(view: NodeView, others: readonly JudgedMember[]): Map<string, Finding> {
+  const hasOnlyInvited =
+    view.leads && others.every(({ verdict: { state } }) => state === 'invited' || state === 'unknown');
+  const isOrdinary = (code: ProblemCode) =>
+    quietCodes.includes(code) ||
+    (code === 'app-held' && !view.hasStoppedApp) ||
+    (code === 'no-links' && hasOnlyInvited);
+  const own = view.members.find(({ fp }) => fp === view.ownFingerprint);
+  const failures = failuresOf(own?.evidence.heard?.report);
+  const findings = new Map<string, Finding>();
+  for (const { code, title = code, message } of view.problems) {
+    if (isOrdinary(code) || findings.has(problemKey(code))) continue;
+    // The messages of other problems may quote a path, a value or the output of a command.
+    const detail =
+      code === 'certificate-ends'
+        ? { detail: message }
+        : appsDetail(failures.filter((trouble) => trouble.code === code));
+    findings.set(problemKey(code), { kind: 'problem', name: title, ...detail });
+  }
+  return findings;
+}
+
+/** "shop (step on_change), till". */
+function appsDetail(failures: readonly AppTrouble[]): Pick<Finding, 'detail'> {
+  const apps = failures
+    .filter(({ app }, index) => failures.findIndex((other) => other.app === app) === index)
+    .map(({ app, step }) => (step === undefined ? app : `${app} (step ${step})`));
+  const more = apps.length > appsNamedMax ? ` and ${apps.length - appsNamedMax} other apps` : '';
+  return apps.length === 0 ? {} : { detail: `${apps.slice(0, appsNamedMax).join(', ')}${more}` };
+}

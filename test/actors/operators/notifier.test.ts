@@ -1,0 +1,347 @@
+/** What the notifier tells and when, on whole nodes with a virtual clock. Only its request is replaced. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import { supervise } from '../../../actors/index.ts';
+import { createNodeControl } from '../../../src/daemon/control/node-control.ts';
+import { silentNodeLog } from '../../../src/daemon/log.ts';
+import {
+  type NotifyOptions,
+  notifierProblems,
+  provideNotifier,
+} from '../../../src/daemon/notifier/provide-notifier.ts';
+import type { Problem } from '../../../src/operator/index.ts';
+import { problemOf } from '../../../src/protocol/index.ts';
+import { StoreError } from '../../../src/store/index.ts';
+import { rollout, signerOf, type TestNode } from '../test-grove.ts';
+import {
+  formGrove,
+  grove,
+  install,
+  leader,
+  one,
+  other,
+  shop,
+  startAgain,
+  step,
+  tryEdit,
+  tryRelease,
+  two,
+} from '../trial/trial-grove.ts';
+
+const url = 'https://chat.example.org/hooks/secret';
+const graceSeconds = 60;
+/** A finding is seen at the next look, and told at the first look after the grace time. */
+const toldSeconds = graceSeconds + 21;
+
+let texts: string[];
+let readCount: number;
+let triesMs: number[];
+/** Null: a 2xx. */
+let answer: string | null | 'none';
+let problems: Problem[];
+let isDiskFull: boolean;
+
+function notify(node = leader, options: NotifyOptions = { notify: url, notifyAfter: graceSeconds }) {
+  const { system, clock, fingerprint: ownFingerprint } = node;
+  const keepNotes: TestNode['store']['keepNotes'] = (notes) => {
+    if (isDiskFull) throw new StoreError('disk_full', 'the disk is full');
+    node.store.keepNotes(notes);
+  };
+  const parts = { system, clock, store: { ...node.store, keepNotes } };
+  const partProblems = () => [...problems, ...notifierProblems(system.supervisor.system.get('notifier'))];
+  const control = createNodeControl({
+    ...parts,
+    ownFingerprint,
+    startedMs: 0,
+    loopbackOnly: true,
+    partProblems,
+  });
+  const notifier = provideNotifier({ ...parts, control, log: silentNodeLog }, options, async (_, text) => {
+    triesMs.push(clock.monotonicMs());
+    if (answer === null) texts.push(text);
+    return answer === 'none' ? new Promise(() => {}) : answer;
+  });
+  return { control, notifier, ...supervise(system.supervisor, { notifier }) };
+}
+
+/** The lines between the first and the last of each message that has arrived since the last call. */
+async function during(seconds: number): Promise<string[][]> {
+  for (let passed = 0; passed < seconds; passed += 1) {
+    for (let turn = 0; turn < 5; turn += 1) await Promise.resolve();
+    grove.advance(1_000);
+  }
+  const unread = texts.slice(readCount);
+  readCount = texts.length;
+  return unread.map((text) => text.split('\n').slice(1, -1));
+}
+
+async function restartLeader(options?: NotifyOptions): Promise<void> {
+  await leader.stop();
+  startAgain(leader);
+  notify(leader, options);
+}
+
+async function handOver(node: TestNode): Promise<void> {
+  await leader.change({ kind: 'recovery-key', key: signerOf(99).publicKey });
+  await leader.change({ kind: 'hand-over', fp: node.fingerprint }, { force: true });
+}
+
+let running: ReturnType<typeof notify>;
+beforeEach(async () => {
+  [texts, readCount, triesMs, answer, problems, isDiskFull] = [[], 0, [], null, [], false];
+  await formGrove();
+  running = notify();
+  await during(1);
+});
+
+const greeting = 'This node will tell you here when something breaks.';
+const isOff = ['Member node-2 is off.'];
+const isWell = ['Resolved: member node-2 is well again.'];
+
+// i[verify notify.grace] i[verify notify.message]
+it('tells once of a site that has been off for the grace time, and once when it has been back as long', async () => {
+  await one.stop();
+  expect(await during(graceSeconds - 1)).toEqual([]);
+  await during(600);
+  expect(texts.slice(1)).toEqual(['Grove node node-1:\nMember node-2 is off.\nMore: seedling-ctl rollout']);
+  startAgain(one);
+  expect(await during(graceSeconds - 1)).toEqual([]);
+  await one.stop();
+  expect(await during(30)).toEqual([]);
+  startAgain(one);
+  expect(await during(graceSeconds - 1)).toEqual([]);
+  expect(await during(600)).toEqual([isWell]);
+});
+
+// i[verify notify.pace]
+it.each([
+  [1, 1],
+  [5, 2.5],
+  [300, 10],
+])('with a grace time of %d s, looks every %d s', async (notifyAfter, seconds) => {
+  const { control } = notify(leader, { notify: url, notifyAfter });
+  const { status } = control;
+  let looks = 0;
+  Object.assign(control, { status: () => Object.assign(status(), { looks: ++looks }) });
+  await during(20);
+  expect(looks).toBe(20 / seconds);
+});
+
+// i[verify notify.findings] i[verify notify.all-clear]
+it('names the app and the step of a failing member, and takes neither its stop nor a hold for news', async () => {
+  await install(shop({ confirm: undefined }), [one]);
+  await leader.set('release', 'on_change');
+  expect(await during(toldSeconds)).toEqual([['Member node-2 is failing: shop (step on_change).']]);
+  await one.stop();
+  expect(await during(toldSeconds)).toEqual([]);
+  startAgain(one);
+  await one.askApp('shop', { what: 'hold', forMs: null, lastGood: false });
+  expect(await during(toldSeconds)).toEqual([]);
+  await leader.set('release', '1.6');
+  await one.askApp('shop', { what: 'resume' });
+  expect(await during(toldSeconds + 10)).toEqual([isWell]);
+});
+
+// i[verify notify.all-clear] i[verify notify.quiet]
+it.each(['02:00-04:00', 'never'])(
+  'takes a member whose change waits for the hours %s as well',
+  async (hours) => {
+    await leader.set('hours', hours);
+    await install(shop({ window: 'hours' }), [one, two]);
+    await one.stop();
+    await leader.set('release', '1.6');
+    expect(await during(toldSeconds)).toEqual([isOff]);
+    startAgain(one);
+    expect(await during(toldSeconds + 10)).toEqual([isWell]);
+    expect(rollout(leader).members.filter(({ state }) => state === 'applying')).toHaveLength(2);
+  },
+);
+
+// i[verify notify.findings]
+it('tells nothing once the node has given up', async () => {
+  const { system } = leader;
+  const fail = () => system.supervisor.system.get('reports').send({ type: 'reports.heard' });
+  for (let count = 0; count < 10 && leader.failures.length === 0; count += 1) fail();
+  expect(leader.failures).toHaveLength(1);
+  expect(await during(300)).toEqual([]);
+});
+
+// i[verify notify.all-clear]
+it('ends the finding of a member that is removed', async () => {
+  await one.stop();
+  await during(toldSeconds);
+  await leader.change({ kind: 'revoke', fp: one.fingerprint }, { force: true });
+  expect(await during(toldSeconds)).toEqual([['Resolved: member node-2 was removed from the grove.']]);
+});
+
+// i[verify notify.quiet]
+describe('an ordinary day', () => {
+  it('is silent: restarts, deploys, an invite, holds and an upgrade', async () => {
+    problems = [problemOf('may-go-back', { path: '/run/upgrade', until: null })];
+    await install(shop(), [leader, one, two]);
+    await leader.change({ kind: 'invite', member: { fp: signerOf(9).fingerprint, label: 'later' } });
+    await other.stop();
+    await during(graceSeconds - 20);
+    startAgain(other);
+    await during(20);
+    await restartLeader();
+    await during(20);
+    const aborts = await tryRelease('1.6');
+    await during(5);
+    await tryEdit({ set: [{ name: 'release', kind: 'text', value: '1.7' }], aborts });
+    await during(120);
+    for (const node of [leader, one])
+      await node.askApp('shop', { what: 'hold', forMs: null, lastGood: false });
+    await leader.set('release', '1.8');
+    await during(300);
+    expect(leader.eventsOfType('grove.trial-aborted')).toHaveLength(1);
+    expect(texts).toHaveLength(1);
+  });
+
+  it('is silent on a leader whose only member has not joined yet', async () => {
+    const founder = grove.node(8);
+    await founder.found();
+    await founder.change({ kind: 'invite', member: { fp: signerOf(9).fingerprint, label: 'later' } });
+    const { control } = notify(founder);
+    expect(await during(toldSeconds)).toEqual([[greeting]]);
+    expect(control.status().problems.map(({ code }) => code)).toContain('no-links');
+  });
+});
+
+// i[verify notify.alone]
+it('on a leader without a link, names only the members that said goodbye, also after its restart', async () => {
+  await one.stop();
+  await during(10);
+  for (const node of [two, other]) await node.crash();
+  await restartLeader();
+  await during(10);
+  await restartLeader();
+  expect(await during(600)).toEqual([['No other member is linked.', ...isOff]]);
+  startAgain(two);
+  const lines = (await during(300)).flat();
+  expect(lines.toSorted()).toEqual(['Member node-4 is off.', 'Resolved: No other member is linked.']);
+});
+
+// i[verify notify.findings]
+it("tells of a problem by its title, once for each code, and on a member of nothing but the node's own", async () => {
+  running.close();
+  notify(two);
+  await one.stop();
+  problems = ['/srv/a', '/srv/b'].map((dataDir) => problemOf('network-disk', { dataDir, network: 'nfs' }));
+  expect(await during(toldSeconds)).toEqual([[greeting], ['The database is on a network disk.']]);
+  problems = [problemOf('store-unreadable', { part: 'the database', error: 'I/O error' })];
+  expect(await during(toldSeconds)).toEqual([['The database cannot be read.']]);
+  problems = [];
+  expect(await during(toldSeconds)).toEqual([
+    ['Resolved: The database is on a network disk.', 'Resolved: The database cannot be read.'],
+  ]);
+});
+
+// i[verify notify.aborted]
+describe('a trial', () => {
+  beforeEach(() => install());
+
+  it('that fails is told at the next look, once, and has no all-clear', async () => {
+    const id = await tryRelease('confirm');
+    const isAborted = () => leader.eventsOfType('grove.trial-aborted').length > 0;
+    for (let seconds = 0; seconds < 60 && !isAborted(); seconds += 1) await during(1);
+    await during(11);
+    expect(texts.slice(1)).toEqual([
+      `Grove node node-1:\nTrial ${id} has failed, and was aborted.\nMore: seedling-ctl trial`,
+    ]);
+    await restartLeader();
+    expect(await during(300)).toEqual([]);
+  });
+
+  it('that is aborted just before a restart is told after it', async () => {
+    const id = await tryRelease('1.6');
+    running.close();
+    await step('abort', id);
+    await restartLeader();
+    expect(await during(1)).toEqual([[`Trial ${id} was aborted by an operator.`]]);
+  });
+
+  it('that is paused is one finding, which its abort ends', async () => {
+    const id = await tryRelease('1.6');
+    await handOver(other);
+    notify(other);
+    expect(await during(toldSeconds + 10)).toEqual([[greeting], [`Trial ${id} is paused.`]]);
+    await step('abort', id, other);
+    expect(await during(300)).toEqual([[`Trial ${id} was aborted by an operator.`]]);
+  });
+});
+
+// i[verify notify.steps-down]
+it("follows a change of leaders, and the former leader drops the grove's findings without a message", async () => {
+  await one.stop();
+  problems = [problemOf('helper-silent', 'node-3')];
+  await during(toldSeconds);
+  await handOver(two);
+  problems = [];
+  notify(two);
+  await during(300);
+  expect(texts.slice(2).map((text) => text.split('\n').slice(0, 2))).toEqual([
+    ['Grove node node-3:', greeting],
+    ['Grove node node-3:', ...isOff],
+  ]);
+});
+
+// i[verify notify.remembers]
+describe('what was told', () => {
+  beforeEach(async () => {
+    await one.stop();
+  });
+
+  it('survives a restart, also with a grace time that is shorter than the start of a leader', async () => {
+    await during(toldSeconds);
+    await restartLeader({ notify: url, notifyAfter: 5 });
+    expect(await during(120)).toEqual([]);
+    startAgain(one);
+    expect(await during(60)).toEqual([isWell]);
+    expect(JSON.stringify(leader.store.notes())).not.toMatch(/chat|secret/);
+  });
+
+  it('survives a replacement of the actor while the disk is full, and is stored afterwards', async () => {
+    isDiskFull = true;
+    expect(await during(toldSeconds)).toEqual([isOff]);
+    supervise(leader.system.supervisor, { notifier: running.notifier });
+    expect(await during(toldSeconds)).toEqual([]);
+    isDiskFull = false;
+    await during(10);
+    await restartLeader();
+    expect(await during(300)).toEqual([]);
+  });
+
+  it('is told again, after a first message, when the URL changes or the option returns', async () => {
+    await during(toldSeconds);
+    const changed = { notify: `${url}-2`, notifyAfter: graceSeconds };
+    await restartLeader(changed);
+    expect(await during(toldSeconds)).toEqual([[greeting], isOff]);
+    await restartLeader({});
+    expect(leader.system.supervisor.system.get('notifier')).toBeUndefined();
+    await restartLeader(changed);
+    expect(await during(toldSeconds)).toEqual([[greeting], isOff]);
+  });
+});
+
+// i[verify notify.retry] i[verify notify.failing]
+it.each(['status 503', 'none'])(
+  'after the answer %s, tries again ever more slowly with the findings of that moment',
+  async (given) => {
+    const failing = () => running.control.status().problems.filter(({ code }) => code === 'notify-failing');
+    answer = given;
+    await one.stop();
+    await two.stop();
+    await during(toldSeconds - 10);
+    expect(failing()).toEqual([]);
+    await during(400);
+    const pauses = triesMs.slice(2).map((atMs, index) => atMs - (triesMs[index + 1] ?? 0));
+    expect(pauses.length).toBeGreaterThan(4);
+    expect(pauses).toEqual([...new Set(pauses)].sort((left, right) => left - right));
+    expect(failing()).toMatchObject([{ message: expect.stringMatching(/status 503|no answer in 10 s/) }]);
+    startAgain(two);
+    await during(20);
+    answer = null;
+    expect(await during(600)).toEqual([isOff]);
+    expect(failing()).toEqual([]);
+  },
+);

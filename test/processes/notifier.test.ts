@@ -1,0 +1,128 @@
+/** The messages of real daemons at a receiver on loopback. `test/actors/operators/notifier.test.ts` has their timing and the other cases. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { longRun } from '../long-run.ts';
+import { unpackReleased } from '../released/program.ts';
+import { startReceiver } from '../support/receiver.ts';
+import { allLinked, appsReported, formGrove } from './publishing.ts';
+import { createPlace, deadlineMs } from './support.ts';
+
+const patiently = { timeout: deadlineMs, interval: 100 };
+const greeting = 'This node will tell you here when something breaks.';
+const endedCertificate = `-----BEGIN CERTIFICATE-----
+MIHwMIGjAhQHg3Eao3MoX29Ohm1ypJnLKfSqwzAFBgMrZXAwGzEZMBcGA1UEAwwQ
+c2hvcC5leGFtcGxlLm9yZzAeFw0yMDAxMDEwMDAwMDBaFw0yMDAzMDEwMDAwMDBa
+MBsxGTAXBgNVBAMMEHNob3AuZXhhbXBsZS5vcmcwKjAFBgMrZXADIQCzaKh1PxiP
+LKTm1Q2baE/hNy/ekna6PPX/ungntRBzmjAFBgMrZXADQQDuQjRHpiNUTwaVCC0M
+j+ASDRVSN3v3ZXwpRDh+8LxUQzIXC33Rj5e/IaxMvgkS+6J9u+B1h2bDlaFDpuwb
+NY8P
+-----END CERTIFICATE-----
+`;
+
+async function prepare(graceSeconds: number) {
+  const place = createPlace();
+  onTestFinished(() => place.clear());
+  const receiver = await startReceiver();
+  let readCount = 0;
+  /** The lines without the first and the last of each message. Two findings that begin together may still fall into two looks. */
+  const unread = () => receiver.texts.slice(readCount).flatMap((text) => text.split('\n').slice(1, -1));
+  return {
+    place,
+    receiver,
+    notifying: { argv: ['--notify', receiver.url, '--notify-after', `${graceSeconds}`] },
+    /** Waits until exactly these lines have arrived since the last call. */
+    hears: async (...lines: readonly unknown[]) => {
+      await expect.poll(() => unread().toSorted(), patiently).toEqual(lines);
+      readCount = receiver.texts.length;
+    },
+    fileWith: (name: string, content: string) => {
+      writeFileSync(join(place.path, name), content);
+      return join(place.path, name);
+    },
+  };
+}
+
+// i[verify notify.alone] i[verify notify.remembers]
+it('tells of a site that stops and returns, while the receiver is down and the leader restarts in between', async () => {
+  const { place, receiver, notifying, hears } = await prepare(3);
+  const [leader, site] = await Promise.all([place.start('leader', notifying), place.start('site')]);
+  await formGrove(place, leader, site);
+  await hears(greeting);
+
+  receiver.status = 503;
+  await site.stop();
+  await expect.poll(() => receiver.requests.length, patiently).toBeGreaterThan(1);
+  receiver.status = 200;
+  await hears('Member member 0 is off.', 'No other member is linked.');
+  // A request is answered after the receiver's answer was read.
+  await leader.ask('status');
+  await leader.stop();
+  await place.start('leader', notifying);
+  await place.start('site');
+  await hears('Resolved: No other member is linked.', 'Resolved: member member 0 is well again.');
+});
+
+longRun.it(
+  'tells of a failing app, an aborted trial and an ended certificate, and follows a takeover',
+  { timeout: 6 * deadlineMs },
+  async () => {
+    const { place, receiver, notifying, hears, fileWith } = await prepare(8);
+    const [leader, standby, site] = await Promise.all([
+      place.start('leader', notifying),
+      place.start('standby', notifying),
+      place.start('site'),
+    ]);
+    await formGrove(place, leader, standby, site);
+    await allLinked(leader, standby, site);
+    await hears(greeting, greeting);
+    await leader.ask('set', 'release', 'good', '--wait', '--all');
+    const target = join(place.path, 'shop.conf');
+    const shop = {
+      app: 'shop',
+      params: [{ name: 'release' }],
+      follow: { release: 'release' },
+      render: [{ target, template: '{{release}}' }],
+      on_change: ['grep', '-qv', 'broken', target],
+      confirm: { command: ['true'] },
+    };
+    await site.ask('apps', 'apply', fileWith('shop.json', JSON.stringify(shop)));
+    await appsReported(leader, site);
+
+    await leader.ask('set', 'release', 'broken');
+    await hears('Member member 1 is failing: shop (step on_change).');
+    await leader.ask('set', 'release', 'repaired');
+    await hears('Resolved: member member 1 is well again.');
+
+    await leader.ask('set', 'release', 'broken again', '--try-on', 'member 1', '--bake', '1s', '--promote');
+    await hears(expect.stringMatching(/^Trial \d+ has failed, and was aborted\.$/));
+
+    await leader.ask('set', 'cert', '--kind', 'multiline', '--file', fileWith('cert', endedCertificate));
+    await hears(expect.stringMatching(/^A certificate needs renewal: .* cert expired at 2020-03-01/));
+    await leader.ask('unset', 'cert');
+    await hears('Resolved: A certificate needs renewal.');
+
+    await leader.ask('standby', 'add', 'member 0');
+    await leader.ask('recovery-key', 'create', join(place.path, 'recovery.key'));
+    await leader.ask('rollout', '--wait', '--all');
+    await leader.stop('SIGKILL');
+    await standby.ask('take-over');
+    await hears('Member leader is off.');
+    await place.start('leader', notifying);
+    await hears('Resolved: member leader is well again.');
+    for (const text of receiver.texts.slice(-2)) expect(text).toMatch(/^Grove node member 0:/);
+  },
+);
+
+// i[verify notify.remembers]
+longRun.it('leaves a data directory that the last release without a notifier opens', async () => {
+  const { place, notifying, hears } = await prepare(1);
+  const leader = await place.start('leader', notifying);
+  await leader.ask('init', '--label', 'office');
+  await hears(greeting);
+  await leader.stop();
+  const program = unpackReleased(place.directory('released'), '0.11.0');
+  const older = await place.start('leader', { program });
+  await older.ask('set', 'greeting', 'kia ora');
+  expect(await older.ask('status')).toMatchObject({ grove: { problems: [{ code: 'loopback-only' }] } });
+});
