@@ -94,7 +94,7 @@ buildProgram();
 if (names.some((name) => !['field', 'files', 'reports', 'scale', 'start', 'waiting'].includes(name)))
   installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
-if (names.includes('scale') && !values.part?.includes('releases'))
+if (names.includes('scale') && !values.part?.some((part) => ['releases', 'notifier'].includes(part)))
   buildReleased(values['fleet-release'], fleetRelease);
 if (names.includes('start')) await (await import('./start/bench.mjs')).fetchPackageNode();
 // Only the installation needs it. Node reads these certificates at every start, which adds time and memory to all that is compared.

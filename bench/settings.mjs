@@ -125,6 +125,7 @@ export const long = {
     commands: 5,
     versions: 60,
     publishes: 1_000,
+    notifierSeconds: 120,
   },
   waiting: { rounds: 3, sites: 150, seconds: 20 },
   shortcuts: { members: 2_000, rounds: 200 },
@@ -234,6 +235,7 @@ export const quick = {
     commands: 1,
     versions: 12,
     publishes: 50,
+    notifierSeconds: 10,
   },
   inspector: {
     ...long.inspector,

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { benchDailyWork } from './daily/bench.mjs';
 import { leaderOfApps, leaderOfMembers } from './leaders.mjs';
+import { benchNotifier } from './notifier.mjs';
 import { benchFleet } from './reference-fleet.mjs';
 import { benchReleases } from './releases.mjs';
 
@@ -92,9 +93,10 @@ const subjects = {
   },
 };
 
-/** Returns a section of the report. The part `fleet` is the reference fleet alone, `daily` its daily work, and `releases` its rollbacks. */
+/** Returns a section of the report. The part `fleet` is the reference fleet alone, `daily` its daily work, `releases` its rollbacks, and `notifier` the cost of `notify`. */
 export async function benchScale(settings, log, part) {
   if (part?.includes('releases')) return { title: 'Scale', ...(await benchReleases(settings, log)) };
+  if (part?.includes('notifier')) return { title: 'Scale', ...(await benchNotifier(settings, log)) };
   const daily = await benchDailyWork(settings, log);
   if (part?.includes('daily')) return { title: 'Scale', ...daily };
   const sizes = await benchFleet(settings, log);
@@ -106,6 +108,7 @@ export async function benchScale(settings, log, part) {
   };
   if (part?.includes('fleet')) return fleet;
   const releases = await benchReleases(settings, log);
+  const notifier = await benchNotifier(settings, log);
   const data = {};
   for (const [name, subject] of Object.entries(subjects)) {
     data[name] = [];
@@ -124,19 +127,21 @@ export async function benchScale(settings, log, part) {
       ...fleet.tables,
       ...releases.tables,
       ...Object.entries(data).map(([name, sizes]) => requestsTable(name, sizes)),
+      ...notifier.tables,
       groupsTable(data.members[1], data['members in groups'][1]),
       table(['leader with', `peak memory during ${settings.scrapes} scrapes (MiB)`], memory),
     ],
     notes: [
       ...fleet.notes,
       ...releases.notes,
+      ...notifier.notes,
       `Processor time is the leader's, the mean of ${settings.repeats} requests, or ${compared.repeats} publishes to members, after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
       'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the main thread ran.',
       'Members: one runs and is linked; the signed reports of the others, with five apps each, were put into the store. The history has over 100 versions, and 8 members were just revoked.',
       `Members in groups: the same leader, with every member in one of ${groups.count} groups that have ${groups.values} values each.`,
       'Apps: each writes one file and follows the published param.',
     ],
-    data: { ...data, fleet: fleet.data, releases: releases.data },
+    data: { ...data, fleet: fleet.data, releases: releases.data, notifier: notifier.data },
   };
 }
 

@@ -26,7 +26,7 @@ const revoked = 8;
 const appNames = ['chrony', 'nftables', 'nginx', 'till', 'wireguard'];
 
 /** A leader with a history, recently revoked members, and a signed report of each member. One member runs and is linked. */
-export async function leaderOfMembers(directory, count, groups = { count: 0, values: 0 }) {
+export async function leaderOfMembers(directory, count, groups = { count: 0, values: 0 }, options = []) {
   const dataDir = join(directory, 'leader');
   const member = await startDaemon(join(directory, 'member'));
   const signers = Array.from({ length: count - 2 + revoked }, () =>
@@ -34,7 +34,7 @@ export async function leaderOfMembers(directory, count, groups = { count: 0, val
   );
   const status = await found(dataDir, member, signers, groups);
   storeReports(dataDir, status, signers.slice(revoked));
-  const leader = await startLeader(dataDir);
+  const leader = await startLeader(dataDir, options);
   await until('the member is linked', async () => (await leader.ask('/grove/status')).connected_peers === 1);
   return { ...leader, settled: () => sleep(100), stop: () => Promise.all([leader.stop(), member.stop()]) };
 }
@@ -161,8 +161,8 @@ export async function leaderOfApps(directory, count) {
   return { ...leader, settled };
 }
 
-async function startLeader(dataDir) {
-  const args = ['--data-dir', dataDir, '--listen', '127.0.0.1:0', '--inspect', '127.0.0.1:0'];
+async function startLeader(dataDir, options = []) {
+  const args = ['--data-dir', dataDir, '--listen', '127.0.0.1:0', '--inspect', '127.0.0.1:0', ...options];
   const child = new Child(program, { args, execArgv: [helperThreadFlag, '--import', probe] });
   const urlFile = join(dataDir, 'inspector.url');
   await until('the leader has started', () => existsSync(urlFile));
