@@ -101,7 +101,7 @@ export function notesAfterTelling(notes: NotifierNotes, { alarms, allClears, abo
   const over = new Set([...allClears.keys(), ...aborted.map(({ id }) => trialKey(id))]);
   const told = Object.fromEntries([
     ...Object.entries(notes.told).filter(([key]) => !over.has(key)),
-    ...[...alarms].map(([key, { detail: _, ...subject }]) => [key, subject]),
+    ...[...alarms].map(([key, { kind, name, apps }]) => [key, { kind, name, ...(apps && { apps }) }]),
   ]);
   return { ...notes, told, hasGreeted: true, toldEvent: aborted.at(-1)?.eventId ?? notes.toldEvent };
 }

@@ -19,11 +19,13 @@ export interface Subject {
   readonly kind: 'member' | 'trial' | 'problem';
   /** The member's label, the trial's number, or the problem's title. */
   readonly name: string;
-  /** Of a member: the state in which it was found. */
-  readonly state?: string;
+  /** The names of the apps that fail. */
+  readonly apps?: readonly string[];
 }
 
 export interface Finding extends Subject {
+  /** Of a member. */
+  readonly state?: string;
   /** The apps that fail, with their steps. Of `certificate-ends`, its message. Never other text of a member or a command. */
   readonly detail?: string;
 }
@@ -83,11 +85,14 @@ export function findTroubles(
   const has = (wanted: ProblemCode) => view.problems.some(({ code }) => code === wanted);
   const isAlone = has('no-links');
   const earlierGoodbyes = new Set(earlier.goodbyes);
-  const findings = problemFindings(view, others);
+  const own = view.members.find(({ fp }) => fp === ownFingerprint)?.evidence.heard?.report;
+  const findings = problemFindings(view, others, own);
   if (pausedTrial !== null) findings.set(trialKey(pausedTrial), { kind: 'trial', name: `${pausedTrial}` });
   // Most problems are read from the database, so without it their absence proves nothing.
+  const mayLast = (told: Subject) =>
+    told.kind === 'problem' && (has('store-unreadable') || isUnproven(told, own));
   const unsure = new Set(
-    has('store-unreadable') ? Object.keys(earlier.told).filter((key) => !findings.has(key)) : [],
+    Object.entries(earlier.told).flatMap(([key, told]) => (!findings.has(key) && mayLast(told) ? key : [])),
   );
   const goodbyes: string[] = [];
   for (const member of others) {
@@ -115,15 +120,20 @@ function standingOf(
 ): 'troubled' | 'well' | 'unsure' {
   if (state === 'up-to-date') return 'well';
   const report = cause === null ? heard?.report : undefined;
-  if (state === 'failing' && report !== undefined && isOnlyHeld(report)) {
-    // A hold is no trouble. But it stops the app's checks, so it cannot show that a failure is over.
-    const hidesFailure = told?.state === 'failing' || detailsOf(report).troubles.some(isFailure);
-    return hidesFailure ? 'unsure' : 'well';
-  }
+  if (state === 'failing' && report !== undefined && isOnlyHeld(report))
+    return isUnproven(told, report) || detailsOf(report).troubles.some(isFailure) ? 'unsure' : 'well';
   if (troubledStates.includes(state)) return 'troubled';
   // A change may wait for its window for days, and the member runs well meanwhile.
   const rests = state === 'applying' && report !== undefined && onlyRests(report);
   return rests ? 'well' : 'unsure';
+}
+
+/** An app whose failure was told is still changing, or is held, which stops its checks. */
+function isUnproven(told: Subject | undefined, report: Said | undefined): boolean {
+  const isOpen = (one: AppTrouble) => one.code === 'on-hold' || meaningOf(one).outcome === 'busy';
+  return (
+    report !== undefined && troublesOf(report).some((one) => told?.apps?.includes(one.app) && isOpen(one))
+  );
 }
 
 function onlyRests(report: Said): boolean {
@@ -153,15 +163,18 @@ function failuresOf(report: Said | undefined): readonly AppTrouble[] {
 }
 
 // i[impl notify.quiet]
-function problemFindings(view: NodeView, others: readonly JudgedMember[]): Map<string, Finding> {
+function problemFindings(
+  view: NodeView,
+  others: readonly JudgedMember[],
+  own: Said | undefined,
+): Map<string, Finding> {
   const hasOnlyInvited =
     view.leads && others.every(({ verdict: { state } }) => state === 'invited' || state === 'unknown');
   const isOrdinary = (code: ProblemCode) =>
     quietCodes.includes(code) ||
     (code === 'app-held' && !view.hasStoppedApp) ||
     (code === 'no-links' && hasOnlyInvited);
-  const own = view.members.find(({ fp }) => fp === view.ownFingerprint);
-  const failures = failuresOf(own?.evidence.heard?.report);
+  const failures = failuresOf(own);
   const findings = new Map<string, Finding>();
   for (const { code, title = code, message } of view.problems) {
     if (isOrdinary(code) || findings.has(problemKey(code))) continue;
@@ -175,11 +188,13 @@ function problemFindings(view: NodeView, others: readonly JudgedMember[]): Map<s
   return findings;
 }
 
-/** "shop (step on_change), till". */
-function appsDetail(failures: readonly AppTrouble[]): Pick<Finding, 'detail'> {
-  const apps = failures
-    .filter(({ app }, index) => failures.findIndex((other) => other.app === app) === index)
-    .map(({ app, step }) => (step === undefined ? app : `${app} (step ${step})`));
-  const more = apps.length > appsNamedMax ? ` and ${apps.length - appsNamedMax} other apps` : '';
-  return apps.length === 0 ? {} : { detail: `${apps.slice(0, appsNamedMax).join(', ')}${more}` };
+/** The detail reads "shop (step on_change), till". */
+function appsDetail(failures: readonly AppTrouble[]): Pick<Finding, 'apps' | 'detail'> {
+  const apps = [...new Set(failures.map(({ app }) => app))];
+  const named = apps.slice(0, appsNamedMax).map((app) => {
+    const step = failures.find((one) => one.app === app && one.step !== undefined)?.step;
+    return step === undefined ? app : `${app} (step ${step})`;
+  });
+  const more = apps.length > appsNamedMax ? ` and ${apps.length - appsNamedMax} more` : '';
+  return apps.length === 0 ? {} : { apps, detail: `${named.join(', ')}${more}` };
 }

@@ -13,6 +13,8 @@ import { problemOf } from '../../../src/protocol/index.ts';
 import { StoreError } from '../../../src/store/index.ts';
 import { rollout, signerOf, type TestNode } from '../test-grove.ts';
 import {
+  byValue,
+  confirm,
   formGrove,
   grove,
   install,
@@ -139,6 +141,29 @@ it('names the app and the step of a failing member, and takes neither its stop n
   await leader.set('release', '1.6');
   await one.askApp('shop', { what: 'resume' });
   expect(await during(toldSeconds + 10)).toEqual([isWell]);
+});
+
+// i[verify notify.all-clear]
+it('gives the all-clear for an unhealthy app when its check passes, whichever apps are held', async () => {
+  const hold = { what: 'hold', forMs: null, lastGood: false } as const;
+  const nodes = [leader, one];
+  await install(shop({ confirm: { ...confirm, every_ms: 5_000 } }), nodes);
+  await install(shop({ name: 'till' }), nodes);
+  for (const node of nodes) {
+    await node.askApp('till', hold);
+    node.hooks.manner = () => ({ exitCode: 1 });
+  }
+  expect((await during(toldSeconds + 60)).flat().toSorted()).toEqual([
+    'An app is unhealthy: shop.',
+    'Member node-2 is failing: shop.',
+  ]);
+  for (const node of nodes) await node.askApp('shop', hold);
+  expect(await during(300)).toEqual([]);
+  for (const node of nodes) {
+    byValue(node.hooks);
+    await node.askApp('shop', { what: 'resume' });
+  }
+  expect((await during(300)).flat().toSorted()).toEqual(['Resolved: An app is unhealthy.', ...isWell]);
 });
 
 // i[verify notify.all-clear] i[verify notify.quiet]
