@@ -6,6 +6,7 @@ import {
   draftPayload,
   fillKeyCache,
   levelSecrets,
+  newcomerKeys,
   openReserve,
   planKeys,
   publishQueueMax,
@@ -91,16 +92,18 @@ function* prepareOn(
   earlier: Payload | null = null,
 ): Generator<void, { readonly hasPaused: boolean }> {
   const secretsCount = current.secrets.length + levelSecrets(current).length + secretValues.length;
-  if (secretsCount * current.members.length <= keysPerTurn) return { hasPaused: false };
+  const proved = newcomerKeys(change);
+  if (secretsCount * (current.members.length + proved.length) <= keysPerTurn) return { hasPaused: false };
   openReserve(current, earlier);
   const { signer, clock } = ports;
   // Reports come and go between the steps, and a planned step needs the keys that the plan saw.
   const seen = new Map<string, string | null>();
-  const sealer = leaderSealer(ports, current, (fingerprint) => {
+  const keyAsPlanned = (fingerprint: string) => {
     const key = seen.get(fingerprint) ?? reportedKey(fingerprint);
     seen.set(fingerprint, key);
     return key;
-  });
+  };
+  const sealer = leaderSealer(ports, current, keyAsPlanned, proved);
   let hasSteps = false;
   // A draft first gives the grove key in force to the members that lack it, and only then replaces an exposed one.
   for (const isRenewed of new Set([false, leavesOut]))

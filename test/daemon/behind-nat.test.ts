@@ -18,12 +18,15 @@ import {
   encodeInvite,
   type Invite,
   isAnswerTo,
+  isSealed,
   mayHavePassedNat,
   openEnrolment,
+  openValue,
   parseMessage,
   sealEnrolment,
   signAnswer,
   utf8Bytes,
+  valuesOf,
 } from '../../src/protocol/index.ts';
 import type { Result } from '../../src/protocol/types.ts';
 import { createEndpoint, createEphemeralIdentity, createNodeSigner } from '../../src/transport/index.ts';
@@ -185,6 +188,42 @@ describe('a leader that cannot be dialled', () => {
   });
 });
 
+// g[verify secret.at-admission]
+it('the version that admits a machine has its keys: directly, through a member, and by an invite after a refusal', async () => {
+  const { office, heard } = await starWithToken(1);
+  await office.run('group', 'add', 'north', 'hub');
+  await office.run('group', 'add', 'south', 'office');
+  for (const [name, ...level] of [
+    ['for-all'],
+    ['for-north', '--on', 'north'],
+    ['for-south', '--on', 'south'],
+  ])
+    await office.run('set', `${name}`, 'hunter2', '--kind', 'password', ...level);
+  const created = await office.json('token', 'create', '--uses', '2', '--group', 'north');
+  await soon(() => expect(heard).toHaveLength(2));
+  const whole = must(decodeEnrolmentToken(created.token));
+  const inviters = whole.invite.inviters.filter(({ fingerprint }) => fingerprint === office.fingerprint);
+  const leaderOnly = { ...whole, invite: { ...whole.invite, inviters } };
+  // These machines never link, so the leader has no report of theirs.
+  const [direct, passed, late] = [await stranger(), await stranger(), await stranger()];
+  const opened = ({ signer }: typeof direct) => {
+    const payload = must(office.control.version());
+    return valuesOf(payload, signer.fingerprint).flatMap((value) =>
+      isSealed(value) ? [`${value.name} ${must(openValue(payload, value, signer))}`] : [],
+    );
+  };
+  const wanted = ['for-all hunter2', 'for-north hunter2'];
+  must(await askToEnrol({ ...direct, token: leaderOnly }));
+  expect(opened(direct)).toEqual(wanted);
+  must(await askToEnrol({ ...passed, token: { ...whole, invite: hidingLeader(whole.invite) } }));
+  expect(opened(passed)).toEqual(wanted);
+  expect(await askToEnrol({ ...late, token: leaderOnly })).toMatchObject({ reason: { kind: 'refused' } });
+  await office.run('invite', late.signer.fingerprint, 'late', '--group', 'north');
+  expect(opened(late)).toEqual(wanted);
+  const south = must(office.control.version()).values?.find(({ on }) => on === 'south');
+  expect(south).toMatchObject({ for: [{ fp: office.fingerprint }] });
+});
+
 describe('a member that passes an enrolment on', () => {
   // g[verify enrolment.reachable] g[verify enrolment.passed-on] i[verify nat.single-hub]
   it('is named first in a token, and makes a machine a member', async () => {
@@ -294,7 +333,11 @@ describe('a member that passes an enrolment on', () => {
     const [leader, member, machine] = [newSigner(), newSigner(), newSigner()];
     const seal = (by = machine) => sealEnrolment('secret', by, leader.publicKey, randomBytes(32));
     const sealed = seal();
-    expect(openEnrolment(sealed, leader)).toEqual({ request: 'secret', fingerprint: machine.fingerprint });
+    expect(openEnrolment(sealed, leader)).toEqual({
+      request: 'secret',
+      fingerprint: machine.fingerprint,
+      key: machine.publicKey,
+    });
     expect(openEnrolment(sealed, member)).toBeNull();
     expect(openEnrolment(seal({ ...member, publicKey: machine.publicKey }), leader)).toBeNull();
     const signed = signAnswer('yes', sealed, leader);

@@ -9,19 +9,20 @@ import type { RefusedMachine } from '../contract/results.ts';
 import { enrolmentLimits } from './limits.ts';
 
 type Asking = Omit<RefusedMachine, 'asked_at'>;
+type Entry = { readonly machine: Asking; readonly key: string | undefined; readonly atMs: number };
 
 // g[impl enrolment.refused]
 export class RefusedMachines {
   readonly #clock: { now(): number; elapsedMs(): number };
   /** Each by fingerprint, in the order of the last request. The times are by `elapsedMs`. */
-  readonly #withToken = new Map<string, { readonly machine: Asking; readonly atMs: number }>();
-  readonly #strangers = new Map<string, { readonly machine: Asking; readonly atMs: number }>();
+  readonly #withToken = new Map<string, Entry>();
+  readonly #strangers = new Map<string, Entry>();
 
   constructor(clock: { now(): number; elapsedMs(): number }) {
     this.#clock = clock;
   }
 
-  note(asking: Asking): void {
+  note(asking: Asking, key = this.keyOf(asking.fingerprint)): void {
     const { fingerprint } = asking;
     // A gate that has shut since says less than the token that the machine showed before.
     const shown = asking.cause === 'gate-shut' ? this.#withToken.get(fingerprint)?.machine : undefined;
@@ -32,9 +33,13 @@ export class RefusedMachines {
         : [this.#withToken, enrolmentLimits.refusedWithTokenMax];
     this.#withToken.delete(fingerprint);
     this.#strangers.delete(fingerprint);
-    list.set(fingerprint, { machine, atMs: this.#clock.elapsedMs() });
+    list.set(fingerprint, { machine, key, atMs: this.#clock.elapsedMs() });
     const [oldest] = list.keys();
     if (list.size > most && oldest !== undefined) list.delete(oldest);
+  }
+
+  keyOf(fingerprint: string): string | undefined {
+    return (this.#withToken.get(fingerprint) ?? this.#strangers.get(fingerprint))?.key;
   }
 
   /** Those with a token first, and of each kind the latest first. */

@@ -60,7 +60,9 @@ const inviteMethod = implement(
       return refuseField('label', 'give the new node a label');
     }
     const invited = { fp: fingerprint, label: newLabel };
-    const wanted = { kind: 'invite' as const, member: invited, ...replacing(replace) };
+    // A replacement may use the room that is kept for removals, and keys of secrets must not make it fail there.
+    const key = replace === true ? undefined : call.enrolment.desk.keyOfRefused(fingerprint);
+    const wanted = { kind: 'invite' as const, member: invited, key, ...replacing(replace) };
     const replaced = holdersOf(call, invited, replace);
     // Without `at`, the new machine may have the old one's address, so no member is known to lose its hub.
     const stranding = at === undefined ? null : refuseStranding(call.control, replaced[0], at);

@@ -155,9 +155,11 @@ export function draftPayload(
 
 /** The payload with the change, before new readers get their keys. Null when the change is refused or has no effect. */
 export function draftReaders(current: Payload, change: Change, options: DraftOptions): Payload | null {
-  // A change of leaders would wrap the keys of the grove's secrets here, if it knew their public keys.
+  // An enrolment or a change of leaders would wrap the keys of the grove's secrets here, if it knew the readers' public keys.
   const sealer = options.sealer &&
-    isSuccessionChange(change) && { sealer: { ...options.sealer, keyOf: () => null } };
+    (change.kind === 'enrol' || isSuccessionChange(change)) && {
+      sealer: { ...options.sealer, keyOf: () => null },
+    };
   const changed = apply(current, change, { ...options, ...sealer, seq: current.seq + 1 });
   if (!changed.ok || changed.value === null) return null;
   const limits = limitsOf(current.capacity?.bytes, options.limits);

@@ -4,6 +4,7 @@
  */
 import { assert } from '../assert.ts';
 import { pureSealing } from '../crypto/hpke.ts';
+import { publicKeyRefusal } from '../crypto/keys.ts';
 import { utf8Length } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
 import { isSealed } from '../levels/places.ts';
@@ -60,6 +61,14 @@ export interface SecretSealer {
 /** The sealer of a new grove, and one that was written for 0.2.0, know of no undone change. */
 function withheldReaders(sealer: SecretSealer, secret: SealedValue): readonly string[] {
   return sealer.withheldFrom?.(secret) ?? [];
+}
+
+/** The public keys that a change brings for the machines that it admits. An unusable key is left out, so that its machine still gets in. */
+export function newcomerKeys(change: Change): readonly string[] {
+  const admitted = change.kind === 'enrol' ? change.newcomers : change.kind === 'invite' ? [change] : [];
+  return admitted.flatMap(({ key }) =>
+    typeof key === 'string' && publicKeyRefusal(key) === null ? [key] : [],
+  );
 }
 
 /** A grove key, wrapped for members in advance. It serves one change. */
@@ -359,13 +368,10 @@ export function planKeys(
   const shared = secretsOf(current).find((secret) => secret.for === undefined);
   const withheld = new Set(shared && withheldReaders(sealer, shared));
   const revoked = new Set(change.kind === 'revoke' ? [change.fp, ...(change.others ?? [])] : []);
-  const lacking = current.members.filter(
-    ({ fp }, index) =>
-      (isNew || keys?.keys[index] === null) &&
-      !revoked.has(fp) &&
-      !withheld.has(fp) &&
-      sealer.keyOf(fp) !== null,
-  );
+  const lacking = [
+    ...current.members.filter((_, index) => isNew || keys?.keys[index] === null),
+    ...(change.kind === 'enrol' ? change.newcomers : []),
+  ].filter(({ fp }) => !revoked.has(fp) && !withheld.has(fp) && sealer.keyOf(fp) !== null);
   if (lacking.length <= stepMembers) return null;
   const key = isNew ? reserveKey(groveKeyName, sealer) : openGroveKey(current, sealer.own);
   if (key === null) return null;

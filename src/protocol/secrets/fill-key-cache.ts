@@ -5,6 +5,7 @@ import { type DraftOptions, draftReaders } from '../payload/draft-payload.ts';
 import { plainValue } from '../payload/param-values.ts';
 import type { Change, Payload, SecretEdit } from '../types.ts';
 import {
+  newcomerKeys,
   reserveKey,
   type SecretSealer,
   triedKeyName,
@@ -89,7 +90,7 @@ function readersOfNewKey(current: Payload, edit: SecretEdit, isSameText: boolean
 
 function mayAddReaders(change: Change): boolean {
   if (change.kind === 'settings') return (change.groups ?? []).length > 0;
-  return ['standby', 'hand-over', 'trial'].includes(change.kind);
+  return ['standby', 'hand-over', 'trial'].includes(change.kind) || newcomerKeys(change).length > 0;
 }
 
 /** The grove's secrets with named readers, which whoever may lead reads too. */

@@ -27,7 +27,7 @@ export function carryOutOnToken(world: World, instruction: TokenInstruction): vo
   const { fingerprint, name: host } = machine;
   const isListed = issuer.context?.standing?.members.includes(fingerprint) === true;
   const end = endOf(world, token);
-  desk.enrol(secret, { fingerprint, host, machineId: host }, (answer) => {
+  desk.enrol(secret, { fingerprint, key: machine.signer.publicKey, host, machineId: host }, (answer) => {
     world.noted(machine, 'enrolled', answer.ok ? answer.value.label : answer.reason.message);
     if (!answer.ok) return;
     if (!isListed) noteAdmission(world, token, machine, end);

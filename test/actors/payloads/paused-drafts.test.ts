@@ -4,6 +4,9 @@ import { nodeSealing } from '../../../src/keys/node-sealing.ts';
 import type { GroveStore } from '../../../src/ports/index.ts';
 import {
   assert,
+  awaitedReaders,
+  fingerprintOfKey,
+  groveKeyOf,
   openSecret,
   payloadView,
   recoveryBytes,
@@ -90,6 +93,28 @@ it('two removals that waited together each get a new key, in parts', async () =>
   const [between, last] = [payloadAt(leader.seq - 1), payloadAt(leader.seq)];
   const earlierKeys = { ...between, secrets: [...between.secrets.slice(0, 1), ...last.secrets.slice(1)] };
   expect(readers(earlierKeys)).toEqual([false, false, false]);
+});
+
+// g[verify secret.prepared] g[verify secret.at-admission]
+it('many machines that enrol together get their keys in parts, and an unusable public key keeps nobody out', async () => {
+  const secrets = [{ name: 'door', kind: 'password', on: 'north' }] as const;
+  const groups = [{ name: 'north', add: [first.fingerprint], remove: [] }];
+  await leader.change({ kind: 'settings', groups, secrets }, { secretValue: '8' });
+  wrapped();
+  const smallOrder = '00'.repeat(32);
+  const keys = [smallOrder, ...Array.from({ length: 104 }, (_, index) => signerOf(index + 152).publicKey)];
+  const newcomers = keys.map((key) => ({
+    fp: fingerprintOfKey(key),
+    key,
+    wanted: 'new',
+    isNumbered: true,
+    groups: ['north'],
+  }));
+  expect(await leader.change({ kind: 'enrol', newcomers })).toMatchObject({ ok: true });
+  const payload = payloadAt(leader.seq);
+  expect(wrapped()).toEqual([100, 4, 100, 4]);
+  expect(awaitedReaders(payload)).toEqual([fingerprintOfKey(smallOrder)]);
+  expect(groveKeyOf(payload)?.keys.filter((key) => key === null)).toHaveLength(1);
 });
 
 // g[verify secret.prepared] g[verify undone.new-key]

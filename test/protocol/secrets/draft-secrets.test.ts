@@ -9,6 +9,7 @@ import {
   type Payload,
   payloadBytesLeaderMax,
   readersOf,
+  roomOf,
   type SecretSealer,
   toJson,
 } from '../../../src/protocol/index.ts';
@@ -265,6 +266,25 @@ describe('a nearly full grove', () => {
     grove.known = signers;
     expect(grove.change({ kind: 'share-keys' })).toBe('published');
     expect(grove.read('smtp-password', late)).toBe('hunter2');
+  });
+
+  // g[verify payload.keys-counted] g[verify secret.at-admission]
+  it('needs the same room for a new member, whether its keys come at once or later', () => {
+    const roomTaken = (known: readonly Signer[]) => {
+      const grove = new Grove();
+      grove.set('smtp-password', 'hunter2');
+      const groups = [{ name: 'north', add: [member.fingerprint], remove: [] }];
+      grove.change(
+        { kind: 'settings', groups, secrets: [{ name: 'door', kind: 'password', on: 'north' }] },
+        '8',
+      );
+      grove.known = known;
+      const newcomers = [{ fp: late.fingerprint, wanted: 'late', isNumbered: false, groups: ['north'] }];
+      grove.change({ kind: 'enrol', newcomers });
+      return { opens: grove.valueOf('door', late) === '8', bytes: roomOf(grove.payload).bytes_used };
+    };
+    const later = roomTaken([leader, member, other]);
+    expect([later.opens, roomTaken(signers)]).toEqual([false, { opens: true, bytes: later.bytes }]);
   });
 
   // g[verify payload.keys-counted]
