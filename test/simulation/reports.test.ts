@@ -56,6 +56,18 @@ describe('the result of a run', () => {
     expect(growthText([result, { ...result, nodes: 100 }]).split('\n')).toHaveLength(5);
   });
 
+  it('explains a time above the allowed one, and keeps the lines that programs read', () => {
+    const slow = { ...result, summary: { ...result.summary, all_latencies_max: 104.691 } };
+    const explained = 'A time above "allowed" fails no check';
+    expect(runText(result) + growthText([result])).not.toContain(explained);
+    const lines = runText(slow).split('\n');
+    expect(lines).toContainEqual(expect.stringContaining(explained));
+    expect(lines).toContain('No violation.');
+    expect(lines.at(-1)).toBe(`trace ${result.trace_hash}`);
+    const [first, ...table] = growthText([result, slow]).split('\n');
+    expect([first?.includes(explained), table.length]).toEqual([true, 4]);
+  });
+
   it('does not depend on whether anybody records states', () => {
     const plain = play({ seed: 5, nodes: 4, warmUp: 1, plan: [] });
     const watched = play({

@@ -12,6 +12,9 @@ export const textWords = {
   terminal: { payload: 'version', seq: 'version' },
 };
 
+const aboveAllowed =
+  'A time above "allowed" fails no check: that figure is a target for honest nodes on working links. A node that was off, was cut off, or lost its links by lying gets a version only over its next link, and one whose peer falls silent first waits for that peer.';
+
 export function runText(result: RunResult, words = textWords.piped): string {
   const { nodes, seed, scenario, publishes, summary, violations, latency_ms } = result;
   const what = scenario === null ? '' : `${scenario}, `;
@@ -51,7 +54,8 @@ export function runText(result: RunResult, words = textWords.piped): string {
   ].join('\n');
 }
 
-function summaryLines({ summary, links_per_node }: RunResult, payload: string): string[] {
+function summaryLines(result: RunResult, payload: string): string[] {
+  const { summary, links_per_node } = result;
   const { all_latencies_median: median, all_latencies_max: most } = summary;
   const time =
     median === null
@@ -63,7 +67,12 @@ function summaryLines({ summary, links_per_node }: RunResult, payload: string): 
     ...time,
     `each node, for each publish: ${summary.copies_per_node} ${payload}s received, ${summary.messages_per_node} lines and ${kib(summary.bytes_per_node)} sent, ${kib(summary.other_bytes_per_node)} of that besides ${payload}s, ${kib(summary.report_bytes_per_node)} in ${summary.report_messages_per_node} lines with reports; ${links_per_node} links`,
     '',
+    ...(isAboveAllowed(result) ? [aboveAllowed, ''] : []),
   ];
+}
+
+function isAboveAllowed({ summary }: RunResult): boolean {
+  return (summary.all_latencies_max ?? 0) > summary.latencies_allowed;
 }
 
 export function violationLine({ check, node, at, detail }: Violation): string {
@@ -100,8 +109,10 @@ export function growthText(results: readonly RunResult[], { payload } = textWord
     'memory',
     'violations',
   ];
+  // The explanation shares the first line, because programs take all lines below the head for rows.
+  const note = results.some(isAboveAllowed) ? ` ${aboveAllowed}` : '';
   return [
-    `Time to the last node in latencies; per node and publish: ${payload}s received, lines sent, the size of one ${payload}, and of all that is sent besides ${payload}s.`,
+    `Time to the last node in latencies; per node and publish: ${payload}s received, lines sent, the size of one ${payload}, and of all that is sent besides ${payload}s.${note}`,
     '',
   ]
     .concat(columns([head, ...rows]))
