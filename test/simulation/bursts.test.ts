@@ -68,3 +68,17 @@ it.each(
     expect(storedAt.at(-1)).toBeGreaterThan(world.spreads.all.at(-1)?.publishedAt ?? Infinity);
   },
 );
+
+// g[verify report.step-back]
+it('reports do not go to and fro while the leader is off for five seconds', () => {
+  const plan: Plan = [
+    { at: 0, do: 'stop', node: 0 },
+    { at: 5_000, do: 'start', node: 0 },
+    { at: 5_200, do: 'publish', value: 'back' },
+  ];
+  const { world, violations, traffic } = play({ seed: 1, nodes: 28, warmUp: 1, plan });
+  world.close();
+  expect(violations).toEqual([]);
+  // Members that step back again and again send 56 lines each.
+  expect(traffic.reportLines / 27).toBeLessThan(46);
+});

@@ -52,6 +52,8 @@ export interface RoutingState {
   readonly isWatching: boolean;
   /** Count of the leader's report that was the newest when a neighbour last asked the leader for another. */
   readonly askedCount: number;
+  /** Whether this node has stepped back since the leader's report gave it its rank. */
+  readonly hasSteppedBack: boolean;
   /** On the leader: it rests after a flood, with a newer report `pending`, or `asked` for one. The timer `telling` ends the rest. */
   readonly flood: 'idle' | 'resting' | 'pending' | 'asked';
   /** The leader's report that this node sent last. */
@@ -98,6 +100,7 @@ export const idleRouting: RoutingState = {
   isSending: false,
   isWatching: false,
   askedCount: -1,
+  hasSteppedBack: false,
   flood: 'idle',
   flooded: null,
 };
@@ -160,6 +163,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   turnToNewLeader(): void {
     const { standing, links } = this.facts;
     this.state.flooded = null;
+    this.state.hasSteppedBack = false;
     this.facts.links = links.map((link) => ({ ...link, leaderCount: 0, rank: 0 }));
     const direct = links.find(({ fingerprint }) => fingerprint === standing?.leaderFingerprint);
     this.facts.rank = isLeading(this.facts) ? 0 : direct === undefined ? null : 1;
@@ -207,6 +211,7 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
     const setsRank = fresh.includes(leader) || (leaderCount !== null && this.facts.rank === null);
     if (setsRank && !isLeading(this.facts)) {
       this.facts.rank = rank + 1;
+      this.state.hasSteppedBack = false;
       this.outputs.push({ do: 'leader-heard' });
       this.#flood(linkId);
     }
@@ -464,12 +469,16 @@ export class Routing extends RelayPart<RoutingState, 'relay' | 'watch' | 'tellin
   /**
    * Without a neighbour nearer to the leader, this node takes the rank after the nearest of those that have the leader's
    * newest report. Neighbours that handed on to this node learn the new rank before reports come back to them.
+   *
+   * It does so once for each report of the leader. While the leader is off, the neighbours step back too, and each further step would
+   * send all waiting reports to and fro again. A node that loses a second route asks the leader for a new report instead.
    */
   #stepBack(): RelayLink | undefined {
-    if (this.facts.rank === null || isLeading(this.facts)) return undefined;
+    if (this.facts.rank === null || isLeading(this.facts) || this.state.hasSteppedBack) return undefined;
     const nearest = nearestOf(informedLinks(this.facts).filter(({ isSilent }) => !isSilent));
     if (nearest === undefined || nearest.rank >= 2 * ranksOf(this.facts) + 2) return undefined;
     this.facts.rank = nearest.rank + 1;
+    this.state.hasSteppedBack = true;
     this.#flood(null);
     return nearest;
   }

@@ -193,6 +193,27 @@ describe('reports of members', () => {
     ]);
   });
 
+  // g[verify report.step-back] g[verify report.way-lost]
+  it('take one way round for each report of the leader, and after a second lost route wait for the report that this node asks for', () => {
+    const handOn: RelayEvent = { type: 'relay.due' };
+    const gone = (linkId: string): RelayEvent => ({ type: 'link.gone', linkId, loss: null });
+    const once = run(
+      member,
+      ...[greeted('a', one), greeted('b', far), greeted('c', other)],
+      ...[leaderFrom('a', 0), leaderFrom('b', 2), leaderFrom('c', 3)],
+      ...[gone('a'), reportsFrom('c', far), handOn],
+    );
+    expect(sent(once.outputs).at(-1)).toEqual(['b', ['far']]);
+    const twice = run(once.state, gone('b'), handOn, { type: 'watch.due' });
+    expect(twice.outputs.filter((output) => output.do === 'send')).toMatchObject([
+      { linkId: 'c', message: { entries: [], asks: 10 } },
+    ]);
+    const answered = run(twice.state, leaderFrom('c', 1, 11), handOn);
+    expect(sent(answered.outputs)).toEqual([['c', ['far']]]);
+    const again = run(answered.state, greeted('d', one), leaderFrom('d', 3, 11), gone('c'), handOn);
+    expect(sent(again.outputs).at(-1)).toEqual(['d', ['far']]);
+  });
+
   // g[verify report.step-back]
   it('wait when every way round is longer than a grove of this size can need', () => {
     const linked = run(
