@@ -11,6 +11,7 @@ import {
   checkProblemCodes,
 } from './tidy/documents.ts';
 import { checkGlobals } from './tidy/globals.ts';
+import { checkGuarantees } from './tidy/guarantees.ts';
 import { checkImports } from './tidy/layers.ts';
 import { checkLinks } from './tidy/links.ts';
 import { checkPage } from './tidy/page.ts';
@@ -55,6 +56,7 @@ describe('the project', () => {
     ['uses one word for one thing in what operators read', checkWords],
     ['has no private words in its comments', checkCommentWords],
     ['has no dead link between its pages', checkLinks],
+    ['backs each guarantee with a rule, and with a check or a test', checkGuarantees],
     ['has a page without scripts and styles in its text', checkPage],
     ['names no path of one machine', checkMachinePaths],
     ['names no package registry', checkRegistryHosts],
@@ -304,6 +306,30 @@ describe('the checks of documents', () => {
     expect(checkLinks(treeOf({ 'docs/a.md': page, 'docs/d/e.md': '## X\n' }))).toEqual([
       'docs/a.md:2 links to docs/b.md, which does not exist',
       'docs/a.md:2 links to #two, which is no heading of docs/a.md',
+    ]);
+  });
+
+  it.each([
+    ['docs/spec/a.md', '**g[a.other]** See `g[a.rule]`.', 'names g[a.rule], which is no rule'],
+    ['src/simulation/checks/a-check.ts', "const name = 'other';", 'names a-check, which is no check'],
+    ['src/simulation/checks/index.ts', 'other();', 'names a-check, which is no check'],
+    ['test/a.test.ts', "// It holds.\nit('other', () => say('holds'));", 'quotes "holds"'],
+    ['test/a.test.ts', "it.skip('always holds', () => {});", 'quotes "holds"'],
+    ['docs/guarantees.md', '- It holds. [`g[a.rule]`](spec/a.md)', 'without a check or a test'],
+    ['docs/guarantees.md', '- It holds. ["holds"](../test/a.test.ts)', 'without a rule'],
+    ['docs/guarantees.md', '', 'has no promise'],
+  ])('find a guarantee that has lost its backing when %s is %j', (path, text, complaint) => {
+    const backed = {
+      'docs/guarantees.md':
+        '- It holds. [`g[a.rule]`](spec/a.md#a), [`a-check`](../src/simulation/checks/a-check.ts), ["holds"](../test/a.test.ts)',
+      'docs/spec/a.md': '**g[a.rule]** It holds.',
+      'src/simulation/checks/a-check.ts': "const name = 'a-check';",
+      'src/simulation/checks/index.ts': 'aCheck();',
+      'test/a.test.ts': "it.each([1])('always holds', () => {});",
+    };
+    expect(checkGuarantees(treeOf(backed))).toEqual([]);
+    expect(checkGuarantees(treeOf({ ...backed, [path]: text }))).toEqual([
+      expect.stringContaining(complaint),
     ]);
   });
 
