@@ -1,4 +1,10 @@
-/** On the leader, adds to reports the params of their authors' signed apps. No other node reads a definition that it has not verified. */
+/**
+ * On the leader: completes a member's report with the params that its signed apps follow.
+ *
+ * That list is long, and the leader can compute it from the definitions that it has published. So the member sends only a digest of the
+ * list, and a mask of the assigned apps that the list leaves out (`report-derived.ts`). The leader computes the list, and the report
+ * takes it only if the digests agree. Other nodes forward the report as it is, because they parse no unverified definition.
+ */
 import { declaredParams } from '../../src/apps/rules/index.ts';
 import {
   appOfParam,
@@ -13,29 +19,29 @@ import type { Report } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { cacheOf } from '../payloads/payload-cache.ts';
 
-/** The sites of a fleet have a few different sets of apps. */
+/** Sites with the same apps send the same digest, so a fleet needs few entries. */
 const cachedMax = 64;
 
 // g[impl report.derived]
 export function paramsDeriver(needs: Needs<'cache', 'verifier' | 'signer'>) {
   const { verifier, signer } = needs.ports;
-  const cache = new Map<string, Chunks>();
+  const byDigest = new Map<string, Chunks>();
   return (report: Report, author: string, standing: RelayState['standing']): Report => {
     const field = derivedField(report);
     if (field === null || standing?.leaderFingerprint !== signer.fingerprint) return report;
     const [digest, mask] = field;
-    const known = cache.get(digest);
+    const known = byDigest.get(digest);
     if (known !== undefined) return withChunks(report, known);
     const held = cacheOf(needs).get(standing.version);
-    const assigned = [...(held === null ? [] : assignedApps(held.payload, author))].flatMap(
-      ([param, value]) => {
-        const [app, definition] = [appOfParam(param), verifier.unverified(value)];
-        return app === null ? [] : [{ app, declared: definition && declaredParams(definition) }];
-      },
-    );
+    const definitions = held === null ? [] : [...assignedApps(held.payload, author)];
+    const assigned = definitions.flatMap(([param, text]) => {
+      const [app, definition] = [appOfParam(param), verifier.unverified(text)];
+      return app === null ? [] : [{ app, declared: definition && declaredParams(definition) }];
+    });
     const chunks = deriveChunks(mask, assigned);
-    if (cache.size >= cachedMax) cache.clear();
-    if (Object.hasOwn(chunks, digest)) cache.set(digest, chunks);
+    if (byDigest.size >= cachedMax) byDigest.clear();
+    // The digests differ if the member reports on another version. Such a list must not be cached for other members.
+    if (Object.hasOwn(chunks, digest)) byDigest.set(digest, chunks);
     return withChunks(report, chunks);
   };
 }

@@ -61,7 +61,14 @@ export function* forgetPackages(run: TaskRun): Ending {
 }
 
 // i[impl app.packages-undone]
-/** `installGood` installs the last good list, and so brings back the `carried` packages, which no mirror has. Only it can fail the undo. */
+/**
+ * Takes back what the unconfirmed change in the app's note has done with apt, as far as apt can.
+ *
+ * A mirror may have dropped an earlier version, and no retry would bring it back. So the tries to restore a package ignore their
+ * failures, and at the end dpkg's database says what is left. That goes into `run.notUndone`, and the change stays in the note for a
+ * later undo. With nothing left, the change is closed. apt fails the undo only in `installGood`, which installs the packages of the
+ * last good definition. That also restores the `carried` packages: they came as files, so no mirror is asked for them.
+ */
 export function* undoPackages(
   run: TaskRun,
   carried: readonly string[] = [],
@@ -70,14 +77,14 @@ export function* undoPackages(
   const { change } = readNote(run);
   if (change === undefined) return installGood === undefined ? null : yield* installGood();
   const fromMirror = { ...change, earlier: change.earlier.filter(({ name }) => !carried.includes(name)) };
-  // Try before and after restoring the source list: either list may offer a package's earlier version.
+  // The change's source list may offer an earlier version that the restored list lacks, so try with both.
   if (readNote(run).sourceList !== change.earlierSourceList) yield* bringBack(run, fromMirror);
-  const unlisted = yield* restoreSourceList(run, change.earlierSourceList);
+  const listFailure = yield* restoreSourceList(run, change.earlierSourceList);
   yield* bringBack(run, fromMirror);
   const failure = installGood === undefined ? null : yield* installGood();
-  // The newer version of another package may have needed the broken one until now.
+  // A broken new package can go only now, if the version that was just replaced depended on it.
   yield* removeBroken(run, change);
-  const left = [...(yield* dueIn(run, change)).map(describeLeft), ...(unlisted ? [unlisted.message] : [])];
+  const left = (yield* dueIn(run, change)).map(describeLeft).concat(listFailure?.message ?? []);
   const stop = run.stopped('prepare');
   if (stop !== null) return stop;
   if (left.length === 0)
@@ -89,6 +96,7 @@ export function* undoPackages(
   return null;
 }
 
+/** Removes the change's broken new packages, and installs the earlier versions of the others that `isDue` names. */
 function* bringBack(run: TaskRun, change: PackageChange): Steps<void> {
   yield* removeBroken(run, change);
   const altered = (yield* alteredIn(run, change)).filter(({ version }) => version !== null);

@@ -6,46 +6,47 @@ import { isCapacity } from '../limits.ts';
 
 const quote = 0x22;
 const backslash = 0x5c;
-const typeKey = 'type';
 
-/** The string under the top-level key `type`, or null when these bytes do not hold all of it in plain ASCII. */
+/**
+ * The string under the top-level key `type`, or null when these bytes do not hold all of it in plain ASCII. Other keys may come
+ * first, and their values may have a `type` of their own. So the scan skips strings, and counts brackets to know the top level.
+ */
 export function peekType(beginning: Uint8Array): string | null {
   let depth = 0;
-  let index = 0;
-  /** The top-level key whose value comes next; deeper strings are never keys here. */
-  let key: string | null = null;
   let expectsKey = false;
-  while (index < beginning.length) {
-    const byte = beginning[index] ?? 0;
-    if (byte === quote) {
-      const end = endOfString(beginning, index);
-      if (end === -1) return null;
-      if (key === typeKey) return plainText(beginning, index + 1, end);
-      key = expectsKey ? plainText(beginning, index + 1, end) : null;
-      expectsKey = false;
-      index = end + 1;
-      continue;
+  /** The last string was the top-level key `type`, so its value comes next. */
+  let expectsType = false;
+  for (let index = 0; index < beginning.length; index += 1) {
+    const letter = String.fromCharCode(beginning[index] ?? 0);
+    switch (letter) {
+      case '"': {
+        const end = endOfString(beginning, index);
+        if (end === -1) return null;
+        if (expectsType) return plainText(beginning, index + 1, end);
+        expectsType = expectsKey && plainText(beginning, index + 1, end) === 'type';
+        expectsKey = false;
+        index = end;
+        break;
+      }
+      case '{':
+      case '[':
+        // The value of `type` is no string, or the whole line is a list.
+        if (expectsType || (depth === 0 && letter === '[')) return null;
+        depth += 1;
+        expectsKey = depth === 1;
+        break;
+      case '}':
+      case ']':
+        depth -= 1;
+        // The message has ended without a type.
+        if (depth === 0) return null;
+        break;
+      case ',':
+        expectsKey = depth === 1;
+        expectsType = false;
     }
-    const letter = String.fromCharCode(byte);
-    if (rulesOutType(letter, depth, key)) return null;
-    if (letter === '{' || letter === '[') {
-      depth += 1;
-      expectsKey = depth === 1;
-    } else if (letter === '}' || letter === ']') {
-      depth -= 1;
-    } else if (letter === ',' && depth === 1) {
-      key = null;
-      expectsKey = true;
-    }
-    index += 1;
   }
   return null;
-}
-
-/** Whether a bracket shows that the line is a list, that the value of `type` is no string, or that the object ends without it. */
-function rulesOutType(letter: string, depth: number, key: string | null): boolean {
-  if (depth === 0) return letter === '[';
-  return depth === 1 && (key === typeKey ? '{[]}' : ']}').includes(letter);
 }
 
 const capacityHead = /^\{"type":"(?:version|set-aside|history)","capacity":(\d+),/;
