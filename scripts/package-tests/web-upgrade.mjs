@@ -1,4 +1,4 @@
-/** The steps of docs/upgrading.md, from the web recipes of 0.9.0 and 0.10.0 to these, under load. */
+/** The steps of docs/older-releases.md, from the web recipes of 0.9.0 and 0.10.0 to these, under load. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -63,7 +63,7 @@ async function copyReleased({ leader }, release, { app, recipe, endings }) {
 
 /** @param {Scene} scene @param {'script' | 'definition'} part @param {App} copy */
 function takeNewer({ type }, part, { app, recipe }) {
-  const block = new PageBlocks('docs/upgrading.md').take(`on your computer, for the newer ${part}`);
+  const block = new PageBlocks('docs/older-releases.md').take(`on your computer, for the newer ${part}`);
   return type(block.replaceAll('shop', app).replaceAll('web-service', recipe));
 }
 
