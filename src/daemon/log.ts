@@ -1,5 +1,5 @@
 /** The node's log: JSON lines on stderr, readable text on a terminal and in systemd's journal. */
-import { type Logger, pino } from 'pino';
+import type { Logger } from 'pino';
 import { journalLine } from './program/journal.ts';
 import { logOutput, logStream } from './program/log-output.ts';
 
@@ -31,6 +31,8 @@ export async function createLog(
   level: LogLevel,
   { terminal, journal = false, format = 'auto' }: LogTarget,
 ): Promise<Logger> {
+  // A node inside a program loads this file too, and has no use for pino.
+  const { pino } = await import('pino');
   const options = { level, base: null, timestamp: pino.stdTimeFunctions.isoTime };
   const keepsJson = format === 'json';
   const output = logOutput(process.stderr.fd, {
