@@ -1,5 +1,5 @@
 # Runs the checks and the quick tests on the oldest supported Node, and the system tests on the newest, which the packages carry.
-# If they pass for a tag such as v1.2.3, it builds the packages and offers them as a release.
+# If they pass for a tag such as v1.2.3, it builds the packages, starts one, and offers them as a release, with the library's file for npm.
 name: Test and release
 
 on:
@@ -44,8 +44,16 @@ jobs:
     container: node:24-bookworm
     steps:
       - uses: actions/checkout@v5
+      - name: The tag is the version in package.json
+        run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: apt-get update && apt-get install -y g++-aarch64-linux-gnu
-      - run: npm ci && npm run package
+      # The library's file comes first, so that SHA256SUMS names it too.
+      - run: npm ci && mkdir packages && npm pack --pack-destination packages && npm run package
+      # No earlier step has run the package's own Node with its own compiled modules.
+      - name: The built package starts a node
+        run: |
+          apt-get install -y ./packages/*_amd64.deb
+          timeout 15 seedlingd --data-dir /root/try --listen 127.0.0.1:0 | grep '^ready '
       - uses: actions/upload-artifact@v6
         with:
           name: packages
