@@ -43,7 +43,7 @@ describe('the project', () => {
     ['imports one way between its layers, and packages only where they belong', checkImports],
     ['has no files that import each other', checkCircles],
     ['takes time, randomness and the environment from ports', checkGlobals],
-    ['provides machines in one file', checkProvide],
+    ['provides each machine in one known file', checkProvide],
     ['uses no private field of XState, and makes the actors of every node in one function', checkXState],
     ['has no raw timer in its actors', checkRawTimers],
     ['never edits a migration', checkMigrations],
@@ -366,7 +366,7 @@ describe('the checks of the repository', () => {
   it('find a second file that provides', () => {
     const text = 'export const a = machine.provide({ actors });\n';
     expect(checkProvide(treeOf({ 'src/daemon/a.ts': text, 'actors/provide.ts': text }))).toEqual([
-      'src/daemon/a.ts:1 calls provide: only actors/provide.ts may',
+      "src/daemon/a.ts:1 calls provide: only actors/provide.ts and the daemon's provide-*.ts may",
     ]);
   });
 

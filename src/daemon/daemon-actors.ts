@@ -12,11 +12,16 @@ import { dpkgWatchActor } from './dpkg-watch.ts';
 import { apart } from './library/apart.ts';
 import type { WarnProgram } from './library/warn-program.ts';
 import type { NodeLog } from './log.ts';
-import type { NodeOptions } from './node.ts';
-import { notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
+import { type NotifyOptions, notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
+import { provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
 import type { SystemApps } from './system-apps.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
-import { provideTokenJoin, tokenJoinProblems } from './token-join.ts';
+
+interface ActorOptions extends NotifyOptions {
+  readonly join?: string;
+  readonly joinRefused?: (message: string) => void;
+  readonly helper?: string;
+}
 
 interface ActorParts {
   readonly system: NodeSystem;
@@ -32,7 +37,7 @@ interface ActorParts {
 
 // i[impl daemon.actors]
 export function daemonActors(
-  { join, joinRefused, helper, notify, notifyAfter }: NodeOptions,
+  { join, joinRefused, helper, notify, notifyAfter }: ActorOptions,
   parts: ActorParts,
 ): DaemonActors {
   const { system, control, store, endpoint, signer, systemApps, definitions, log, warn } = parts;

@@ -34,10 +34,10 @@ import { announceRepair, openDisk } from './parts/open-disk.ts';
 import { openNetwork } from './parts/open-network.ts';
 import { type Operators, openOperators } from './parts/open-operators.ts';
 import { startSystem } from './parts/start-system.ts';
+import { awaitsFirstVersion } from './provide-token-join.ts';
 import { diagnoseSelf, RecentWarnings } from './self-diagnosis.ts';
 import { listenDefault } from './settings-table.ts';
 import { systemClock, systemHost } from './system-ports.ts';
-import { awaitsFirstVersion } from './token-join.ts';
 
 export { listenDefault };
 

@@ -6,7 +6,6 @@
  */
 import { fileURLToPath } from 'node:url';
 import { silentNodeLog } from '../log.ts';
-import type { NodeOptions } from '../node.ts';
 import { isHttpUrl, type Setting, settingRows, settingsTable, truth } from '../settings-table.ts';
 import { logApart } from './apart.ts';
 import { callback, type Fields, orNull, plain, refuseMisshapen, text } from './plain-shape.ts';
@@ -41,9 +40,11 @@ const shape: Fields = {
   ),
 };
 
+type Carriers = { readonly quic?: boolean; readonly tcp?: boolean; readonly proxy?: string };
+
 // i[impl library.options]
 /** The options with the types that `NodeOptions` declares. Throws a `TypeError` that names the option. */
-export function readOptions(given: NodeOptions): NodeOptions {
+export function readOptions<Options extends Carriers>(given: Options): Options {
   const fields = Object(given);
   const options = Object.fromEntries([
     ...Object.entries(fields).map(([field, value]) => [field, ifSet(value)]),
@@ -65,7 +66,7 @@ export function readOptions(given: NodeOptions): NodeOptions {
       });
   }
   // Up to 0.11.0, the text `'false'` left a carrier on. A node that started then must not fail now for lack of a carrier.
-  const lacksCarrier = ({ quic = true, tcp = true, proxy }: NodeOptions) => !tcp && (!quic || !!proxy);
+  const lacksCarrier = ({ quic = true, tcp = true, proxy }: Carriers) => !tcp && (!quic || !!proxy);
   if (!lacksCarrier(options) || lacksCarrier(given)) return options;
   warn(
     "options.quic or options.tcp is 'false', and is ignored: links need one of them, and a proxy needs TCP",

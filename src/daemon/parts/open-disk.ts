@@ -8,7 +8,6 @@ import { createVerifier, hasIdentity } from '../../transport/index.ts';
 import { AppsKey } from '../apps-key.ts';
 import { restoreListening } from '../default-listening.ts';
 import type { NodeLog } from '../log.ts';
-import type { NodeOptions } from '../node.ts';
 import { checkKeyFiles, loadNodeIdentity, machineRecordOf, ownRecord } from '../node-keys.ts';
 import type { OpenParts } from '../open-parts.ts';
 import { networkDiskProblems } from '../problems/network-disk.ts';
@@ -24,7 +23,7 @@ export interface Disk {
 }
 
 export async function openDisk(
-  { dataDir, join }: Pick<NodeOptions, 'dataDir' | 'join'>,
+  { dataDir, join }: { readonly dataDir: string; readonly join?: string },
   log: NodeLog,
   opened: OpenParts,
 ): Promise<Disk> {

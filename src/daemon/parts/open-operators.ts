@@ -4,6 +4,7 @@ import { ownHostname } from '../../files/index.ts';
 import type { FeedHub } from '../../inspector/index.ts';
 import {
   type AuthorisedKeys,
+  type MethodOutcome,
   type NodeControl,
   type OperatorServer,
   openAuthorisedKeys,
@@ -15,9 +16,8 @@ import {
 import type { NodeStore } from '../../store/index.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { debugState } from '../control/debug-state.ts';
-import type { DefinitionsDirectory } from '../definitions-directory.ts';
+import type { DefinitionsDirectory, DefinitionsOutcome } from '../definitions-directory.ts';
 import type { NodeLog } from '../log.ts';
-import type { NodeOptions } from '../node.ts';
 import { offerFeeds } from '../node-inspector.ts';
 import { keepLocalKey } from '../node-keys.ts';
 import type { OpenParts } from '../open-parts.ts';
@@ -27,6 +27,17 @@ import { describeSettings } from '../settings-table.ts';
 import { systemClock, uptimeMs } from '../system-ports.ts';
 import type { Network } from './open-network.ts';
 import type { Running } from './start-system.ts';
+
+/** A bug report describes all further options too. */
+interface OperatorOptions {
+  readonly dataDir: string;
+  readonly quic?: boolean;
+  readonly tcp?: boolean;
+  readonly helper?: string;
+  reload?(node: {
+    applyDefinitions(directory: string | null): Promise<DefinitionsOutcome>;
+  }): Promise<MethodOutcome>;
+}
 
 interface OperatorParts {
   readonly store: NodeStore;
@@ -45,7 +56,7 @@ export interface Operators {
   problems(): readonly Problem[];
 }
 
-export function openOperators(options: NodeOptions, parts: OperatorParts, opened: OpenParts): Operators {
+export function openOperators(options: OperatorOptions, parts: OperatorParts, opened: OpenParts): Operators {
   const { dataDir } = options;
   const { store, network, running, control, definitions, log, uptimeSeconds, hub } = parts;
   const { endpoint, signer } = network;
@@ -100,7 +111,7 @@ function openKeys(dataDir: string, store: NodeStore, log: NodeLog): AuthorisedKe
   });
 }
 
-function surroundingsOf(options: NodeOptions, { store, network: { endpoint }, running }: OperatorParts) {
+function surroundingsOf(options: OperatorOptions, { store, network: { endpoint }, running }: OperatorParts) {
   const { system, apps } = running;
   return {
     carriers: unusedCarriers(options, endpoint),
@@ -116,7 +127,7 @@ function surroundingsOf(options: NodeOptions, { store, network: { endpoint }, ru
 }
 
 /** Why a carrier is not used; null for one that is. */
-function unusedCarriers({ quic = true, tcp = true }: NodeOptions, { missing }: Endpoint) {
+function unusedCarriers({ quic = true, tcp = true }: OperatorOptions, { missing }: Endpoint) {
   const why = (name: 'quic' | 'tcp', isOn: boolean) =>
     isOn ? (missing.find(({ carrier }) => carrier === name)?.detail ?? null) : 'switched off';
   return { quic: why('quic', quic), tcp: why('tcp', tcp) };

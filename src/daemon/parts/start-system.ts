@@ -1,6 +1,11 @@
 /** Makes the ports of a real machine, and starts the supervisor on them. */
-import { type InspectionEvent, toObserver } from 'xstate';
-import { createGroveSystem, type GrovePorts, type NodeSystem } from '../../../actors/index.ts';
+import { type InspectionEvent, type Observer, toObserver } from 'xstate';
+import {
+  createGroveSystem,
+  type GrovePorts,
+  type GroveSystemOptions,
+  type NodeSystem,
+} from '../../../actors/index.ts';
 import { ownHostname } from '../../files/index.ts';
 import { type Problem, packageVersion } from '../../operator/index.ts';
 import type { SelfDiagnosis } from '../../ports/index.ts';
@@ -12,7 +17,6 @@ import { type AppPorts, createAppPorts } from '../app-ports.ts';
 import { mayGoBack } from '../downgrade-window.ts';
 import { apart } from '../library/apart.ts';
 import type { NodeLog } from '../log.ts';
-import type { NodeOptions } from '../node.ts';
 import type { OpenParts } from '../open-parts.ts';
 import { UnlistedMembers } from '../problems/unlisted-members.ts';
 import type { SystemApps } from '../system-apps.ts';
@@ -21,6 +25,22 @@ import type { Disk } from './open-disk.ts';
 import type { Network } from './open-network.ts';
 
 type GroveLinks = ReturnType<typeof createGroveLinks>;
+
+interface SystemOptions
+  extends Pick<
+    GroveSystemOptions,
+    'strictTimestampWindow' | 'announceFirstBytes' | 'metered' | 'inboundLinksMax'
+  > {
+  readonly dataDir: string;
+  readonly advertise?: readonly string[];
+  readonly filesMax?: number;
+  readonly filesRate?: number;
+  readonly appsDir?: string;
+  readonly helper?: string;
+  readonly log?: NodeLog;
+  readonly inspect?: ((event: InspectionEvent) => void) | Observer<InspectionEvent>;
+  readonly failed?: (detail: string) => void;
+}
 
 interface SystemParts {
   readonly disk: Disk;
@@ -38,7 +58,7 @@ export interface Running {
   problems(): readonly Problem[];
 }
 
-export function startSystem(options: NodeOptions, parts: SystemParts, opened: OpenParts): Running {
+export function startSystem(options: SystemOptions, parts: SystemParts, opened: OpenParts): Running {
   const { dataDir, advertise = [], inboundLinksMax } = options;
   const { disk, network, log, diagnose } = parts;
   const { store } = disk;
@@ -106,7 +126,7 @@ function helperProblems(systemApps: SystemApps): readonly Problem[] {
 }
 
 function createSystem(
-  options: NodeOptions,
+  options: SystemOptions,
   { network, log, observer }: SystemParts,
   ports: GrovePorts,
 ): NodeSystem {

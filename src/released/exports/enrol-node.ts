@@ -1,6 +1,6 @@
 /** Joining with a token outside a node's supervisor, as it was released. */
 import { startAlone } from '../../../actors/system.ts';
-import { provideTokenJoin, type TokenJoinParts, tokenJoinProblems } from '../../daemon/token-join.ts';
+import { provideTokenJoin, type TokenJoinParts, tokenJoinProblems } from '../../daemon/provide-token-join.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { Clock } from '../../ports/index.ts';
 
