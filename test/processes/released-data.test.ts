@@ -10,6 +10,7 @@
  * - Format 32, of 0.8.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Each migration added its page to the file `migrated`.
  * - Format 33, of 0.9.0, likewise, with a record of releases: `shop` had the pages 1 to 5, of which 3 failed and 4 was rolled back.
  * - Format 34, of 0.10.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Then page 1 was deployed again.
+ * - Format 34 too, of 0.11.0 inside a program, which published a param and a secret: `shop` had the pages 1 to 4, of which 3 failed.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -17,10 +18,13 @@ import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { createPlace, ctl, type Daemon, deadlineMs, type Place } from './support.ts';
 
-const fileOf = (format: number, name: string) =>
+/** The number of the format, with a word where two releases have the same. */
+type Format = number | string;
+
+const fileOf = (format: Format, name: string) =>
   fileURLToPath(new URL(`../released/format-${format}/${name}`, import.meta.url));
 
-function placeWith(format: number, directory = '.'): Place {
+function placeWith(format: Format, directory = '.'): Place {
   const place = createPlace();
   onTestFinished(() => place.clear());
   const target = place.directory(directory);
@@ -30,7 +34,7 @@ function placeWith(format: number, directory = '.'): Place {
 }
 
 /** Puts the recorded target directory at the path that the signed definition names. */
-function targetOf(place: Place, format: number) {
+function targetOf(place: Place, format: Format) {
   const site = `/var/tmp/grove-format-${format}`;
   const remove = () => rmSync(site, { recursive: true, force: true });
   remove();
@@ -42,7 +46,7 @@ function targetOf(place: Place, format: number) {
   return { www, pages };
 }
 
-const answersOf = (format: number): Record<string, object> =>
+const answersOf = (format: Format): Record<string, object> =>
   JSON.parse(readFileSync(fileOf(format, 'answers.json'), 'utf8'));
 
 const answerOf = (node: Daemon, command: string) =>
@@ -163,6 +167,7 @@ it('a leader of 0.8.0 runs nothing for the upgrade, and rolls back through its r
 it.each([
   { release: '0.9.0', format: 33, earlierPages: [2, 1] },
   { release: '0.10.0', format: 34, earlierPages: [4, 2] },
+  { release: '0.11.0', format: '34-embedded', earlierPages: [2] },
 ])(
   'a leader of $release runs nothing for the upgrade, and rolls back by its record of releases',
   async ({ format, earlierPages }) => {
