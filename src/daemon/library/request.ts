@@ -8,7 +8,7 @@ import { asAuthor } from './checked-control.ts';
 /** `params` may be left out where the method requires none. */
 export type NodeRequest = <Name extends MethodName>(
   method: Name,
-  ...rest: object extends RequestOf<Name>
+  ...rest: Record<string, never> extends RequestOf<Name>
     ? [params?: RequestOf<Name>, actor?: RequestActor]
     : [params: RequestOf<Name>, actor?: RequestActor]
 ) => Promise<Result<ResultOf<Name>, Refusal>>;

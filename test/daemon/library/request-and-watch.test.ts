@@ -193,7 +193,7 @@ it('lets the event loop turn in every asynchronous function, also for a refusal 
   const calls: Record<string, () => Promise<unknown>> = {
     change: () => node.request('/grove/params/set', { name: 'motd', value: 'hi' }),
     read: () => node.request('/grove/status'),
-    refusal: () => node.request('/events/subscribe' as never),
+    refusal: () => node.request('/events/subscribe', {}),
     misshapen: () => node.settings.set(80 as never, undefined as never),
     trial: () => node.settings.trial(),
     history: () => node.control.history({}),
