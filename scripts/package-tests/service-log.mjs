@@ -85,9 +85,9 @@ const oldLines = [
   {
     title: 'a stop that outlasts the step does not count as a reload',
     edit: ['unit: till.service', 'unit: till.service, action: reload-or-restart, timeout_ms: 5000'],
-    running: { 'serve.sh': good['serve.sh'].replace('1 2 3 4 5 6 7 8 9 10', '$(seq 70)') },
-    failing: { answer: 'unwell' },
-    cause: /restart/,
+    running: { 'serve.sh': good['serve.sh'].replace('1 2 3 4 5 6 7 8 9 10', '$(seq 200)') },
+    failing: { 'serve.sh': unwell },
+    cause: /took longer/,
     hasNewId: false,
   },
 ];
@@ -138,7 +138,7 @@ export async function tryServiceLog(site, image) {
   for (const { title, edit, running, failing, cause, hasNewId } of oldLines) {
     office.write('till.yaml', edit === undefined ? definition : definition.replace(...edit));
     await deploy(running, 0);
-    const output = await deploy({ ...running, ...failing });
+    const output = await deploy(failing);
     if (hasNewId)
       assert.match(await shop.run('journalctl _SYSTEMD_INVOCATION_ID=$(cat /run/failed-id)'), secret);
     for (const shown of [output, (await office.attempt('seedling-ctl apps fleet till')).output]) {
