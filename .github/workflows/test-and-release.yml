@@ -53,7 +53,7 @@ jobs:
       - name: The built package starts a node
         run: |
           apt-get install -y ./packages/*_amd64.deb
-          timeout 15 seedlingd --data-dir /root/try --listen 127.0.0.1:0 | grep '^ready '
+          timeout 15 seedlingd --data-dir "$(mktemp -d)" --listen 127.0.0.1:0 | grep '^ready '
       - uses: actions/upload-artifact@v6
         with:
           name: packages
