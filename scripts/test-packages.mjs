@@ -28,6 +28,7 @@ import { tryInstallPage } from './package-tests/install-page.mjs';
 import { tryListedValues } from './package-tests/listed-values.mjs';
 import { Site, say } from './package-tests/machines.mjs';
 import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/network.mjs';
+import { tryNotifier } from './package-tests/notifier.mjs';
 import { tryOneOff } from './package-tests/one-off.mjs';
 import { tryOneSite } from './package-tests/one-site.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
@@ -78,6 +79,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   healing          a site behind NAT whose database is destroyed
   full-boot        a site that boots with a full disk
   disk-faults      a database of root's, a block that is zeroed under a leader, and a purge
+  notifier         the service's messages at a receiver on loopback
   one-site         restart and diagnose through a hub, between two NATs
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
@@ -109,6 +111,7 @@ const allParts = [
   'healing',
   'full-boot',
   'disk-faults',
+  'notifier',
   'one-site',
   'firewall',
   'container',
@@ -277,6 +280,7 @@ async function test(out) {
     healing: () => tryDestroyedDatabase(site, image),
     'full-boot': () => tryFullBoot(site, image),
     'disk-faults': () => tryFaultsOfDisk(site, image),
+    notifier: () => tryNotifier(site, image),
     'one-site': () => tryOneSite(site, image),
     firewall: () => tryFirewall(site, image),
     container: () => tryContainer(site.makeRoot('container', image)),

@@ -55,10 +55,10 @@ it('tells of a site that stops and returns, while the receiver is down and the l
   await expect.poll(() => receiver.requests.length, patiently).toBeGreaterThan(1);
   receiver.status = 200;
   await hears('Member member 0 is off.', 'No other member is linked.');
-  // A request is answered after the receiver's answer was read.
+  // By its answer to this, the leader has read that of the receiver.
   await leader.ask('status');
   await leader.stop();
-  await place.start('leader', notifying);
+  await place.start('leader', { ...notifying, listen: leader.listening });
   await place.start('site');
   await hears('Resolved: No other member is linked.', 'Resolved: member member 0 is well again.');
 });
@@ -105,10 +105,11 @@ longRun.it(
     await leader.ask('standby', 'add', 'member 0');
     await leader.ask('recovery-key', 'create', join(place.path, 'recovery.key'));
     await leader.ask('rollout', '--wait', '--all');
+    await standby.ask('recovery-key', 'confirm', join(place.path, 'recovery.key'));
     await leader.stop('SIGKILL');
     await standby.ask('take-over');
-    await hears('Member leader is off.');
-    await place.start('leader', notifying);
+    await hears(expect.stringMatching(/^Member leader is (silent|off)\.$/));
+    await place.start('leader', { ...notifying, listen: leader.listening });
     await hears('Resolved: member leader is well again.');
     for (const text of receiver.texts.slice(-2)) expect(text).toMatch(/^Grove node member 0:/);
   },

@@ -27,7 +27,7 @@ export function provideNotifier(
 ) {
   if (url === undefined) {
     forgetReceiver(parts);
-    return false;
+    return false as const;
   }
   const graceMs = notifyAfter * 1_000;
   const desk = new NewsDesk(parts, createHash('sha256').update(url).digest('hex'), graceMs);

@@ -5,7 +5,7 @@
  * from it: a finding that nobody knows of, or one that is gone. A difference that has lasted the grace time is news. One that ends
  * earlier is forgotten, so a restart is silent, and a member that keeps failing and recovering gives one alarm.
  *
- * What must always hold: nothing counts as told before the receiver has accepted it. So no message waits in a queue, and each try
+ * What must always hold: news is noted as delivered only when the receiver has accepted it. So no message waits in a queue, and each try
  * has the findings of the last look.
  */
 import { type Finding, problemKey, type Subject, type Survey, type Told, trialKey } from './find-troubles.ts';

@@ -130,7 +130,8 @@ it.each([
 
 // i[verify notify.findings] i[verify notify.all-clear]
 it('names the app and the step of a failing member, and takes neither its stop nor a hold for news', async () => {
-  await install(shop({ confirm: undefined }), [one]);
+  const { confirm: _, ...unchecked } = shop();
+  await install(unchecked, [one]);
   await leader.set('release', 'on_change');
   expect(await during(toldSeconds)).toEqual([['Member node-2 is failing: shop (step on_change).']]);
   await one.stop();
@@ -212,7 +213,8 @@ describe('an ordinary day', () => {
     await during(20);
     const aborts = await tryRelease('1.6');
     await during(5);
-    await tryEdit({ set: [{ name: 'release', kind: 'text', value: '1.7' }], aborts });
+    const replacing = { set: [{ name: 'release', kind: 'text', value: '1.7' } as const], aborts };
+    await tryEdit(replacing);
     await during(120);
     for (const node of [leader, one])
       await node.askApp('shop', { what: 'hold', forMs: null, lastGood: false });
