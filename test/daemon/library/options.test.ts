@@ -12,7 +12,7 @@ import { operatedNode } from '../secret-nodes.ts';
 function read(given: object) {
   const warnings: string[] = [];
   const log = { info: () => {}, warn: (_: object, message: string) => warnings.push(message) };
-  const { dataDir: _, log: __, ...options } = readOptions({ dataDir: 'data', log, ...given } as never);
+  const { dataDir: _, log: __, ...options } = readOptions({ dataDir: 'data', log, ...given } as NodeOptions);
   return { options, warnings };
 }
 
