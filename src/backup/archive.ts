@@ -157,9 +157,10 @@ export async function unpackArchive(
   const tar = extract();
   const takeAll = async () => {
     for await (const entry of tar) {
-      // The library never ends the stream of a folder that has a size.
-      if (entry.header.type === 'directory' && entry.header.size !== 0) throw damaged();
-      const { name, mode = 0o600, uname: user = '', gname: group = '' } = entry.header;
+      const { name, type, size, mode = 0o600, uname: user = '', gname: group = '' } = entry.header;
+      // The library never ends the stream of a folder that has a size, or of an entry whose size it could not read.
+      const hasEnd = type === 'directory' ? size === 0 : Number.isInteger(size);
+      if (!hasEnd || !Number.isInteger(mode) || mode < 0) throw damaged();
       await take({ name, mode, user, group }, entry as Chunks);
     }
   };

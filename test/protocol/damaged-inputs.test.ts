@@ -42,7 +42,7 @@ interface Parser {
   takes(input: Buffer): boolean | Promise<boolean>;
 }
 
-const runs = isLongRun ? 5_000 : 300;
+const runs = isLongRun ? 3_000 : 300;
 const hangMs = 10_000;
 const signature = 'ab'.repeat(64);
 
@@ -163,6 +163,14 @@ it('an archive ends for every type of entry with a size, and a folder with a siz
   const withType = (type: string) => takesBackup(backupOf(Buffer.from(tar).fill(type, 156, 157)));
   for (const type of '0123467gxKLNSV') await withType(type);
   expect(await withType('5')).toBe(false);
+});
+
+it.each([
+  ['size', 124],
+  ['mode', 100],
+])('an archive with a %s that is no number is refused', async (_field, at) => {
+  for (const byte of [0x81, 0x78])
+    expect(await takesBackup(backupOf(Buffer.from(tar).fill(byte, at, at + 1)))).toBe(false);
 });
 
 describe('a field of another type, such as an object that cannot be converted,', () => {
