@@ -45,7 +45,7 @@ export function daemonActors(
   const isHealed = () => store.notes().wayBack != null;
   const { supervisor } = system;
   return {
-    definitions: definitionsActor({ definitions, systemApps, apps: control.apps, supervisor, clock }),
+    definitions: definitionsActor({ definitions, systemApps, apps: control.apps, supervisor, clock, log }),
     dpkgWatch: helper !== undefined && dpkgWatchActor(systemApps.dpkg, clock, system.reportFacts),
     notifier: provideNotifier({ system, control, store, clock, log }, { notify, notifyAfter }),
     tokenJoin:

@@ -6,6 +6,7 @@ import { callbackActor, type GroveSystem } from '../../actors/index.ts';
 import type { AppsControl } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { type DefinitionsDirectory, definitionsRetryMs } from './definitions-directory.ts';
+import type { NodeLog } from './log.ts';
 import type { SystemApps } from './system-apps.ts';
 
 interface DefinitionsParts {
@@ -14,13 +15,25 @@ interface DefinitionsParts {
   readonly apps: AppsControl;
   readonly supervisor: GroveSystem['supervisor'];
   readonly clock: Clock;
+  readonly log: NodeLog;
 }
 
-export function definitionsActor({ definitions, systemApps, apps, supervisor, clock }: DefinitionsParts) {
-  return callbackActor(({ inbox }) => {
-    const fail = inbox.callback('definitions.failed', (error: unknown) => {
+export function definitionsActor({
+  definitions,
+  systemApps,
+  apps,
+  supervisor,
+  clock,
+  log,
+}: DefinitionsParts) {
+  return callbackActor(({ inbox, self }) => {
+    const failActor = inbox.callback('definitions.failed', (error: unknown) => {
       throw error;
     });
+    const fail = (err: unknown) =>
+      self.getSnapshot().status === 'active'
+        ? failActor(err)
+        : log.warn({ err }, 'definitions were not applied');
     const apply = inbox.callback(
       'apps.started',
       () => void definitions.apply(systemApps.appsDir, apps).catch(fail),
