@@ -1,6 +1,6 @@
 /**
  * Reads the text of a template: mustache's syntax, by its parser, without what would make a program of it. A name that the
- * app does not have is a mistake with its line. `docs/files.md` lists the tags.
+ * app does not have is a mistake with its line. `docs/files.md` and `docs/reference/files.md` list the tags.
  *
  * Whether a section repeats is decided here, by its tags and never by a value: it repeats when it has a tag of its own that
  * reads an item (`{{.}}`, `{{.field}}`, `{{^-last}}`). Such a tag belongs to the innermost `{{#name}}` around it.
