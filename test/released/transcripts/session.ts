@@ -429,6 +429,14 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: releases
     `),
   ],
+  [
+    '0.11.0',
+    steps(`
+      office: apps rollback stock --yes
+      office: apps fleet stock
+      office: version
+    `),
+  ],
 ];
 
 /** The commands of the guides that no step has, each with the reason. */
