@@ -13,13 +13,15 @@ const shrinksWithinMs = 60 * 60_000;
 export class WatchedNames {
   /** The names of each watcher. */
   readonly #watchers = new Set<readonly string[]>();
-  #listed: readonly string[] = [];
+  /** Undefined until the first watcher. */
+  #listed: readonly string[] | undefined;
   #shrunkMs: readonly number[] = [];
 
   /** Adds a watcher, and returns the function that ends it. `changed` is called after each of the two. */
   add(names: readonly string[], changed: () => void): () => void {
     const watcher = [...names];
     this.#watchers.add(watcher);
+    this.#listed ??= [];
     changed();
     return () => {
       if (this.#watchers.delete(watcher)) changed();
@@ -28,7 +30,8 @@ export class WatchedNames {
 
   // g[impl trial.watched-names]
   /** The names for a report that is made now. One name above the bound shows that there are too many. */
-  list(nowMs: number): readonly string[] {
+  list(nowMs: number): readonly string[] | undefined {
+    if (this.#listed === undefined) return undefined;
     const watched = new Set([...this.#watchers].flat());
     const recent = this.#shrunkMs.filter((ms) => nowMs - ms < shrinksWithinMs);
     const shrinks = recent.length < shrinksMax && this.#listed.some((name) => !watched.has(name));

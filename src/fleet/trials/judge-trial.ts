@@ -114,7 +114,7 @@ export function judgeWatchedTrial(
 ): { readonly judgement: TrialJudgement; readonly bake: Bake } {
   const { payload, trial, plan, grove, nowMs } = watched;
   const changed = { ...triedPlaces(payload, trial), followedBy: watched.followedBy };
-  const testers = withoutFrozen(judgeTesters(trial, grove, nowMs, watched.wallMs), grove, changed);
+  const testers = withoutExcused(judgeTesters(trial, grove, nowMs, watched.wallMs), grove, changed);
   const bake = advanceBake(
     earlier,
     trial,
@@ -145,11 +145,31 @@ export function judgeTrial(
 ): TrialJudgement {
   const judged = judgeTesters(trial, grove, nowMs, wallMs);
   const changed = payload && triedPlaces(payload, trial);
-  const testers = changed ? withArrivals(withoutFrozen(judged, grove, changed), changed) : judged;
+  const testers = changed ? withArrivals(withoutExcused(judged, grove, changed), changed) : judged;
   const isConfirmed = testers.every(isWell) && testers.some(({ state }) => state === 'confirmed');
   const outcome =
     because('failed', testers.filter(hasFailed)) ?? doubtOf(trial, testers) ?? confirmedIf(isConfirmed);
   return asJudgement(trial, testers, outcome);
+}
+
+/** The trial does not wait for the testers that this turns into `no-evidence`. */
+function withoutExcused(testers: readonly Tester[], grove: GroveVerdicts, changed: ChangedPlaces) {
+  return withoutFrozen(testers, grove, changed).map(
+    (tester): Tester =>
+      hasEndedAsWatcher(tester, changed)
+        ? { ...tester, state: 'no-evidence', text: 'had the tried values, and has stopped', isDoubt: false }
+        : tester,
+  );
+}
+
+// g[impl trial.watchers]
+/** A watcher usually ends with its program, and so with its node. Once the values have arrived there, it has nothing more to show. */
+function hasEndedAsWatcher(tester: Tester, changed: ChangedPlaces): boolean {
+  const { state, report, apps, evidence } = tester;
+  if (state !== 'silent' || report === null || apps === null || evidence.hasConflict) return false;
+  const runsApp =
+    apps.followed + apps.waiting + apps.failing > 0 || followedPlaces(tester, changed).length > 0;
+  return !runsApp && detailsOf(report).watches !== undefined;
 }
 
 // g[impl trial.frozen]

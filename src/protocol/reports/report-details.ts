@@ -105,7 +105,7 @@ export interface OwnDetails {
   /** Names of the grove params that apps follow. */
   readonly follows: readonly string[];
   /** Names of the grove params that the program around the node watches. */
-  readonly watches?: readonly string[];
+  readonly watches?: readonly string[] | undefined;
   /** Names of the grove params that apps with a health check follow. */
   readonly checked?: readonly string[];
   /** Names of the grove params that required app params follow. */
@@ -149,7 +149,7 @@ export interface ReportDetails {
   readonly follows: string;
   /** False when the author follows more names than `follows` has, or cannot say. */
   readonly hasAllFollows: boolean;
-  /** The digests of the watched names; true when they are too many to list. Absent without any. */
+  /** The digests of the watched names; true when they are too many to list. Empty when all watchers have ended, and absent if there were none. */
   readonly watches?: string | true;
   /** The digests of all names that failing apps follow; null when no app fails, or the author cannot say. */
   readonly failingFollows: string | null;

@@ -33,9 +33,9 @@ const urgentTroublesMax = 3;
 // g[impl report.details] g[impl report.attachments]
 /** The fields for a report that has `bytesMax` left, with the chunks of their attachments. */
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
-  const { watches = [] } = own;
+  const { watches } = own;
   const fields = fieldsWithoutWatchers(own, bytesMax);
-  if (watches.length === 0) return fields;
+  if (watches === undefined) return fields;
   // g[impl trial.watched-names]
   // Watchers get only the room that is left, so that they change nothing that an earlier release reads.
   const step: Step = (room) =>

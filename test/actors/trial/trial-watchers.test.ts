@@ -89,6 +89,21 @@ describe('a change that only watchers follow', () => {
     expect(await status()).toMatchObject({ state: 'promoted' });
   });
 
+  it.each([
+    ['with its watcher', false],
+    ['after its watcher', true],
+  ])('bakes on when the node stops %s', async (_when, endsFirst) => {
+    const end = watch([one]);
+    await apply({ set: [flag('on')], ...job });
+    grove.advance(5_000);
+    if (endsFirst) end();
+    await one.stop();
+    grove.advance(bakeMs - 25_000);
+    expect(await status()).toMatchObject({ state: 'baking' });
+    grove.advance(40_000);
+    expect(await status()).toMatchObject({ state: 'promoted' });
+  });
+
   it('passes over a watcher that has ended, and prefers a listed name to a list that is too long', async () => {
     watch([one])();
     watch([two], manyNames);

@@ -212,7 +212,7 @@ it('gives watched names only the room that is left, and changes no other field f
       const { watches, ...others } = fields;
       expect(JSON.stringify(others)).toBe(JSON.stringify(plain));
       expect(chunksOf(fields)).toEqual(chunksOf(plain));
-      const forms = count === 0 ? [] : [...(count <= 64 ? [nameDigests(watched)] : []), true];
+      const forms = [...(count <= 64 ? [nameDigests(watched)] : []), true];
       const fits = (form: unknown) => JSON.stringify({ ...plain, watches: form }).length <= bytesMax;
       expect(watches).toBe(forms.find(fits));
     }),
