@@ -86,3 +86,18 @@ it.each([
     expect(advice()).toEqual([]);
   },
 );
+
+// i[verify ctl.doctor-rights]
+it.each([
+  { volume: 'a group volume whose key is root’s', mode: 0o2770, odd: 0, usual: 1000 },
+  { volume: 'root’s own directory whose key is a user’s', mode: 0o700, odd: 1000, usual: 0 },
+])('doctor advises changing the owner of only the key in $volume', ({ mode, odd, usual }) => {
+  const volume = newDirectory();
+  chmodSync(volume, mode);
+  for (const name of ['oi.key', 'local.key', 'grove.db']) {
+    writeFileSync(join(volume, name), '', { mode: 0o600 });
+    chownSync(join(volume, name), name === 'oi.key' ? odd : usual, 0);
+  }
+  const advice = directoryFindings(volume).filter(({ check }) => check === 'rights');
+  expect(advice.map(({ next }) => next)).toEqual([`run chown ${usual}:0 ${join(volume, 'oi.key')}`]);
+});

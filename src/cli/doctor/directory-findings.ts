@@ -102,13 +102,15 @@ function rightsFindings(directory: string, stats: Stats): readonly Finding[] {
 // i[impl ctl.doctor-rights]
 /**
  * The entry whose owner runs the node: usually the directory. A container's volume belongs to root, and the node gets in through a
- * group. There the key tells the user, and advice that favours the directory's owner would lock the node out.
+ * group. There the private files tell the user, and advice that favours the directory's owner would lock the node out.
  */
 function userOfNode(directory: string, stats: Stats): Stats {
-  const path = join(directory, 'oi.key');
-  const key = isLink(path) ? null : statOrNull(path);
-  if (key === null || key.uid === 0 || key.uid === stats.uid) return stats;
-  return stats.uid === 0 || (stats.mode & 0o022) !== 0 ? key : stats;
+  const paths = privateFiles.map((name) => join(directory, name));
+  const files = paths.flatMap((path) => (isLink(path) ? [] : (statOrNull(path) ?? [])));
+  const ofUser = files.find(({ uid }) => uid !== 0);
+  if (ofUser === undefined || ofUser.uid === stats.uid) return stats;
+  const isShared = (stats.mode & 0o022) !== 0;
+  return isShared || (stats.uid === 0 && files.every(({ uid }) => uid !== 0)) ? ofUser : stats;
 }
 
 function directoryRights(directory: string, stats: Stats, owner: Stats): Finding[] {
