@@ -8,19 +8,26 @@ import { isPromise } from 'node:util/types';
 
 // i[impl library.yields]
 /**
- * A view of `part` in which every asynchronous function, at any depth, settles only after a turn of the event loop.
+ * A copy of `part` in which every asynchronous function, at any depth, settles only after a turn of the event loop.
  * The node itself uses `part`, so an operator's request has no further pause between its steps.
  */
 export function yielding<Part extends object>(part: Part): Part {
-  return new Proxy(part, {
-    get: (_part, name) => {
-      const member: unknown = Reflect.get(part, name);
-      if (typeof member === 'object' && member !== null) return yielding(member);
-      if (typeof member !== 'function') return member;
-      return (...given: unknown[]) => {
+  const prototype = Object.getPrototypeOf(part);
+  const methods = prototype === Object.prototype ? [] : Object.getOwnPropertyNames(prototype);
+  const copy = Object.create(prototype);
+  for (const name of [...Object.keys(part), ...methods.filter((method) => method !== 'constructor')]) {
+    const member: unknown = Reflect.get(part, name);
+    if (typeof member === 'function')
+      copy[name] = (...given: unknown[]) => {
         const answer: unknown = member.apply(part, given);
         return isPromise(answer) ? answer.finally(() => nextTurn()) : answer;
       };
-    },
+    else copy[name] = typeof member === 'object' && member !== null ? yielding(member) : member;
+  }
+  // A function that a program replaces, as a test's spy does, is replaced for the node's operators too.
+  return new Proxy(copy, {
+    defineProperty: (target, name, described) =>
+      Reflect.defineProperty(target, name, described) &&
+      (!('value' in described) || Reflect.set(part, name, described.value)),
   });
 }

@@ -12,6 +12,7 @@ import {
   groveOf,
   type OperatedNode,
   operatedNode,
+  payloadOf,
   restarted,
 } from '../secret-nodes.ts';
 
@@ -208,6 +209,47 @@ it('lets the event loop turn in every asynchronous function, also for a refusal 
     await call();
     expect(turned, name).toHaveBeenCalled();
   }
+});
+
+// i[verify library.yields]
+it('has functions that a program can compare, replace and freeze', async () => {
+  const [node] = (await groveOf()) as [OperatedNode];
+  const { status } = node.control;
+  expect(node.control.status).toBe(status);
+  const spy = vi.spyOn(node.control, 'status');
+  await node.request('/grove/status');
+  expect(node.control.status).toHaveBeenCalled();
+  spy.mockRestore();
+  expect(node.control.status).toBe(status);
+  expect(await Object.freeze(node.settings).trial()).toHaveProperty('ok');
+  expect(node.control.uploads?.holds({ sha256: 'ab'.repeat(32), size: 1 })).toBe(false);
+});
+
+// i[verify library.watch] i[verify library.watch-list]
+it('makes a member a candidate for trials while it watches, in either form', async () => {
+  const [leader, north, south] = (await groveOf('north', 'south')) as [
+    OperatedNode,
+    OperatedNode,
+    OperatedNode,
+  ];
+  await leader.request('/grove/params/set', { name: 'flag', value: 'off' });
+  async function testers(): Promise<readonly string[] | undefined> {
+    await leader.request('/grove/params/set', { name: 'flag', value: 'on', try_on: 1, bake_secs: 3_600 });
+    const members = payloadOf(leader).trial?.members;
+    await leader.request('/grove/trial/abort');
+    return members;
+  }
+  const expectTesters = (...nodes: OperatedNode[]) =>
+    expect
+      .poll(testers, { timeout: 30_000, interval: 500 })
+      .toEqual(nodes.map(({ fingerprint }) => fingerprint));
+  const one = watched(north, 'flag');
+  await expectTesters(north);
+  one.stop();
+  const list = watchedTogether(south, 'other', 'flag');
+  await expectTesters(south);
+  list.stop();
+  await expectTesters();
 });
 
 // i[verify library.status] g[verify healing.leader]
