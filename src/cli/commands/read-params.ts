@@ -161,8 +161,11 @@ async function valuesAt(
   const status = on === undefined ? await request('/grove/status') : null;
   const own = status?.is_member ? status.own_fp : '';
   // g[impl levels.removal]
-  if (status?.state === 'revoked' && !payload.members.some(({ fp }) => fp === own))
-    return request('/grove/params');
+  if (status?.state === 'revoked' && !payload.members.some(({ fp }) => fp === own)) {
+    const kept = await request('/grove/params');
+    // A version from before the node's admission does not list it either, and is older than the values that it took then.
+    if (kept.every(({ version_seq }) => (version_seq ?? 0) < payload.seq)) return kept;
+  }
   const level = on === undefined ? own : levelNamed(payload, on);
   return valuesOf(payload, level).map((value) => {
     const member = payload.members.find(({ fp }) => fp === value.on);

@@ -21,6 +21,7 @@ import { type ControlSources, completeSources } from '../control/control-sources
 import { signersProblems } from '../control/grove-signers.ts';
 import { connectedPeers, currentPayload, knownLinks } from '../control/grove-view.ts';
 import { receivedMsOf } from '../control/history-cache.ts';
+import { ownPayload } from '../control/own-values.ts';
 import { runningTrialSummary } from '../control/trial-view.ts';
 import { trialSubject } from '../control/trial-words.ts';
 import { downgradeWindowProblem } from '../downgrade-window.ts';
@@ -178,7 +179,7 @@ function appProblems(parts: ControlSources): readonly Problem[] {
 }
 
 function isUnreadableSecret(parts: ControlSources, name: string): boolean {
-  const payload = currentPayload(parts);
+  const payload = ownPayload(parts);
   if (payload === null) return false;
   const value = valuesOf(payload, parts.ownFingerprint).find((own) => own.name === name);
   return value !== undefined && isSealed(value) && parts.system.openSecret(payload, value) === null;
