@@ -5,7 +5,7 @@
  * bound, one that throws at its start would be replaced in an endless loop. So each has its own count of failures in a row, and its
  * replacement waits for a pause that doubles with that count. A replacement that works for `restartForgiven` clears the count.
  *
- * Each actor has at most one timer: for its replacement, or for clearing its count. None of them runs while the node has given up.
+ * Each actor has at most one timer: for its replacement, or for clearing its count. No actor and no timer runs while the node has given up.
  */
 import { errorText } from '../../src/protocol/index.ts';
 import { supervisorDelays } from '../delays.ts';

@@ -41,7 +41,7 @@ export type TokenJoinEvent =
   | { readonly type: 'token.joined' };
 
 export interface TokenWarning {
-  /** `retry` is only for the log. The program must hear of the others. */
+  /** `retry` goes only to the log. The other warnings must reach a program that has no log too. */
   readonly about: 'unfit' | 'retry' | 'refusal' | 'delay';
   readonly problem: string | null;
   readonly pauseMs: number;

@@ -56,7 +56,7 @@ export class SystemApps {
   helperChanged: () => void = () => {};
   /** Called after `helperChanged`, when the helper answers again. */
   helperAnswers: () => void = () => {};
-  /** Looked at only on a node with a helper. */
+  /** The actor `dpkgWatch` updates this record, and runs only on a node with a helper. */
   readonly dpkg = new DpkgWatch();
   readonly #signed: SignedApps;
   readonly #helper: HelperClient | null;
