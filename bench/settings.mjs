@@ -125,7 +125,7 @@ export const long = {
     commands: 5,
     versions: 60,
     publishes: 1_000,
-    notifierSeconds: 120,
+    notifierSeconds: 125,
   },
   waiting: { rounds: 3, sites: 150, seconds: 20 },
   shortcuts: { members: 2_000, rounds: 200 },
@@ -235,7 +235,7 @@ export const quick = {
     commands: 1,
     versions: 12,
     publishes: 50,
-    notifierSeconds: 10,
+    notifierSeconds: 25,
   },
   inspector: {
     ...long.inspector,

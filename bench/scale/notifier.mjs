@@ -17,18 +17,11 @@ export async function benchNotifier({ members: sizes, notifierSeconds: seconds }
     response.end();
   });
   await once(receiver.listen(0, '127.0.0.1'), 'listening');
-  const directory = mkdtempSync(join(tmpdir(), 'grove-bench-notifier-'));
-  const leaders = [];
   try {
-    for (const args of [[], ['--notify', `http://127.0.0.1:${receiver.address().port}/`]])
-      leaders.push(await leaderOfMembers(join(directory, `${leaders.length}`), members, undefined, args));
-    await until('the first message has arrived', () => messages > 0);
-    for (const leader of leaders)
-      await until(
-        'every member is up to date',
-        async () => (await leader.ask('/grove/rollout')).up_to_date === members,
-      );
-    const [plain, notifying] = await Promise.all(leaders.map((leader) => percentOfCore(leader, seconds)));
+    const plain = await percentOfCore(members, seconds, []);
+    const url = `http://127.0.0.1:${receiver.address().port}/`;
+    const notifying = await percentOfCore(members, seconds, ['--notify', url]);
+    if (messages !== 1) throw new Error(`the notifier sent ${messages} messages, and not only its first`);
     const cost = notifying - plain;
     const row = [
       `the notifier, ${members} healthy members`,
@@ -38,20 +31,26 @@ export async function benchNotifier({ members: sizes, notifierSeconds: seconds }
     ];
     return {
       tables: [table(['idle leader, % of a core', 'without `notify`', 'with `notify`', 'difference'], [row])],
-      notes: [
-        `The notifier: processor time of two leaders in the same ${seconds} s, with the default grace time.`,
-      ],
+      notes: [`The notifier: the leader's processor time in ${seconds} s, with the default grace time.`],
       data: { members, plain, notifying },
     };
   } finally {
-    await Promise.all(leaders.map((leader) => leader.stop()));
     receiver.close();
-    rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function percentOfCore({ probe }, seconds) {
-  const beforeMs = await probe.call('processorMs');
-  await sleep(seconds * 1_000);
-  return (((await probe.call('processorMs')) - beforeMs) / (seconds * 1_000)) * 100;
+async function percentOfCore(members, seconds, options) {
+  const directory = mkdtempSync(join(tmpdir(), 'grove-bench-notifier-'));
+  let leader = null;
+  try {
+    leader = await leaderOfMembers(directory, members, undefined, options);
+    const isHealthy = async () => (await leader.ask('/grove/rollout')).up_to_date === members;
+    await until('every member is up to date', isHealthy);
+    const beforeMs = await leader.probe.call('processorMs');
+    await sleep(seconds * 1_000);
+    return (((await leader.probe.call('processorMs')) - beforeMs) / (seconds * 1_000)) * 100;
+  } finally {
+    await leader?.stop();
+    rmSync(directory, { recursive: true, force: true });
+  }
 }

@@ -20,7 +20,8 @@ export interface NotifierContext {
 export type NotifierEvent = NewsLooked | PostEnded | { readonly type: 'look.due' };
 
 const lookMsMin = 1_000;
-const lookMsMax = 10_000;
+/** A look judges every member, which takes a leader of 2,000 about a tenth of a second. */
+const lookMsMax = 25_000;
 const pauseMsMax = 5 * 60_000;
 const postTimeoutMs = 10_000;
 

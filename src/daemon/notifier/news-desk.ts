@@ -30,7 +30,7 @@ export interface DeskParts extends Pick<ControlSources, 'system' | 'store' | 'cl
 /** While the receiver is down, only so many aborted trials wait. The oldest are dropped. */
 const abortedMax = 100;
 /** After a longer time without a look, nobody knows what has lasted meanwhile. */
-const lookGapMsMax = 30_000;
+const lookGapMsMax = 60_000;
 
 export class NewsDesk {
   readonly #parts: DeskParts;

@@ -30,7 +30,7 @@ import {
 } from '../trial/trial-grove.ts';
 
 const url = 'https://chat.example.org/hooks/secret';
-const graceSeconds = 60;
+const graceSeconds = 20;
 /** A finding is seen at the next look, and told at the first look after the grace time. */
 const toldSeconds = graceSeconds + 21;
 
@@ -118,14 +118,14 @@ it('tells once of a site that has been off for the grace time, and once when it 
 it.each([
   [1, 1],
   [5, 2.5],
-  [300, 10],
+  [300, 25],
 ])('with a grace time of %d s, looks every %d s', async (notifyAfter, seconds) => {
   const { control } = notify(leader, { notify: url, notifyAfter });
   const { status } = control;
   let looks = 0;
   Object.assign(control, { status: () => Object.assign(status(), { looks: ++looks }) });
-  await during(20);
-  expect(looks).toBe(20 / seconds);
+  await during(50);
+  expect(looks).toBe(50 / seconds);
 });
 
 // i[verify notify.findings] i[verify notify.all-clear]
@@ -206,7 +206,7 @@ describe('an ordinary day', () => {
     await install(shop(), [leader, one, two]);
     await leader.change({ kind: 'invite', member: { fp: signerOf(9).fingerprint, label: 'later' } });
     await other.stop();
-    await during(graceSeconds - 20);
+    await during(graceSeconds - 10);
     startAgain(other);
     await during(20);
     await restartLeader();
