@@ -8,7 +8,6 @@ import { assign, raise, setup } from 'xstate';
 import { graceSecondsDefault } from '../../src/fleet/index.ts';
 import { expectType } from '../changes.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
-import type { NewsLooked, PostEnded } from './notifier-events.ts';
 
 export interface NotifierContext {
   /** Posts that have failed in a row. */
@@ -16,6 +15,14 @@ export interface NotifierContext {
   /** Of the last failure. */
   readonly cause: string | null;
 }
+
+/** The answer of the action `look`. */
+export type NewsLooked = { readonly type: 'news.looked'; readonly isDue: boolean };
+
+/** From the actor `post`. `cause`: a status or the code of a network error, and nothing of the URL. */
+export type PostEnded =
+  | { readonly type: 'post.accepted' }
+  | { readonly type: 'post.failed'; readonly cause: string };
 
 export type NotifierEvent = NewsLooked | PostEnded | { readonly type: 'look.due' };
 
@@ -39,7 +46,7 @@ export function notifierDelays(graceMs: number) {
 
 export const notifierMachine = setup({
   types: { context: {} as NotifierContext, events: {} as NotifierEvent },
-  actors: { post: unprovidedActor('post') },
+  actors: { post: unprovidedActor('post'), saveAtStop: unprovidedActor('saveAtStop') },
   guards: { isDue: ({ event }) => expectType(event, 'news.looked').isDue },
   actions: {
     look: unprovidedAction<undefined>('look'),
@@ -55,6 +62,8 @@ export const notifierMachine = setup({
 }).createMachine({
   id: 'notifier',
   context: { failures: 0, cause: null },
+  // XState runs no exit action of a machine that its parent stops, but it does run the clean-up of an actor.
+  invoke: { src: 'saveAtStop', id: 'saveAtStop' },
   entry: ['look', 'planLook'],
   on: { 'look.due': { actions: ['look', 'planLook'] } },
   initial: 'idle',

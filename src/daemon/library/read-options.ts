@@ -21,7 +21,7 @@ const shape: Fields = {
   ...Object.fromEntries(rows.map(({ field, form }) => [`${field}?`, shapeOfForm[form]])),
   'appsDir?': orNull(text),
   'helper?': text,
-  'notify?': plain('an http or https URL', isHttpUrl),
+  'notify?': orNull(plain('an http or https URL', isHttpUrl)),
   'notifyAfter?': orNull(
     plain('at least 1 second', (value) => typeof value !== 'symbol' && !(Number(value) < 1)),
   ),

@@ -8,6 +8,7 @@ import {
   differencesAfterLook,
   dueNews,
   findTroubles,
+  goodbyesOf,
   type News,
   type NodeView,
   type NotifierNotes,
@@ -16,11 +17,11 @@ import {
   notesAfterTelling,
 } from '../../fleet/index.ts';
 import type { NodeControl } from '../../operator/index.ts';
+import { assert } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { currentPayload } from '../control/grove-view.ts';
 import { runningTrialSummary } from '../control/trial-view.ts';
 import type { NodeLog } from '../log.ts';
-import { nodeFailed } from '../problems/node-failed.ts';
 
 export interface DeskParts extends Pick<ControlSources, 'system' | 'store' | 'clock'> {
   readonly control: Pick<NodeControl, 'ownFingerprint' | 'status' | 'subscribe' | 'newestEvent'>;
@@ -34,49 +35,54 @@ const lookGapMsMax = 60_000;
 
 export class NewsDesk {
   readonly #parts: DeskParts;
+  readonly #digest: string;
   readonly #graceMs: number;
-  #notes: NotifierNotes;
+  /** Null until the store could be read. */
+  #notes: NotifierNotes | null = null;
   #isUnsaved = false;
   #differences: Differences = new Map();
   #lookedMs = 0;
   #aborted: readonly AbortedTrial[] = [];
   /** The id of the last event that a look has read. */
-  #readEvent: string;
+  #readEvent: string | null = null;
   #news: News | null = null;
 
-  // i[impl notify.remembers]
   /** `digest`: of the URL. */
   constructor(parts: DeskParts, digest: string, graceMs: number) {
     this.#parts = parts;
+    this.#digest = digest;
     this.#graceMs = graceMs;
-    const stored = storedNotes(parts.store);
-    const toldEvent = parts.control.newestEvent();
-    const fresh = { digest, hasGreeted: false, told: {}, leads: false, goodbyes: [], toldEvent };
-    this.#notes = stored?.digest === digest ? stored : fresh;
-    this.#readEvent = this.#notes.toldEvent;
   }
 
   /** Returns whether a message is due. */
   look(): boolean {
-    const { system, clock } = this.#parts;
-    const elapsedMs = clock.monotonicMs() - this.#lookedMs;
+    const earlier = this.#notes ?? this.#load();
+    if (earlier === null) return false;
+    const elapsedMs = this.#parts.clock.monotonicMs() - this.#lookedMs;
     this.#lookedMs += elapsedMs;
     if (elapsedMs > lookGapMsMax) this.#differences = new Map();
-    // A node that has given up has closed its links, so all its members would seem off.
-    if (nodeFailed(system) !== null) return false;
-    this.#readAborts();
-    const survey = findTroubles(viewOf(this.#parts), this.#notes);
-    this.#keep(notesAfterLook(this.#notes, survey));
-    const differences = differencesAfterLook(this.#differences, this.#notes.told, survey, elapsedMs);
+    this.#readAborts(this.#readEvent ?? earlier.toldEvent);
+    const survey = findTroubles(viewOf(this.#parts), earlier);
+    const notes = notesAfterLook(earlier, survey);
+    this.#keep(notes);
+    const differences = differencesAfterLook(this.#differences, notes.told, survey, elapsedMs);
     this.#differences = differences;
-    this.#news = dueNews(this.#notes, survey, { differences, graceMs: this.#graceMs }, this.#aborted);
+    this.#news = dueNews(notes, survey, { differences, graceMs: this.#graceMs }, this.#aborted);
     return this.#news !== null;
+  }
+
+  /** For the end of the notifier. The node forgets at a restart who has said goodbye since the last look. */
+  keepGoodbyes(): void {
+    const { system, clock } = this.#parts;
+    if (this.#notes === null || system.standing?.role !== 'leader') return;
+    const goodbyes = goodbyesOf(verdictsOf(system, clock)?.members ?? [], this.#notes.goodbyes);
+    this.#keep({ ...this.#notes, goodbyes: [...goodbyes] });
   }
 
   /** The message of the last look, and the function to call when the receiver has accepted it. */
   draft(): { readonly text: string; markTold(): void } {
     const news = this.#news;
-    if (news === null) throw new Error('no message is due');
+    assert(news !== null, 'a message is due');
     const { ownFingerprint } = this.#parts.control;
     const label = currentPayload(this.#parts)?.members.find(({ fp }) => fp === ownFingerprint)?.label;
     return {
@@ -85,25 +91,38 @@ export class NewsDesk {
         const isOpen = ([key]: [string, number]) => !news.alarms.has(key) && !news.allClears.has(key);
         this.#differences = new Map([...this.#differences].filter(isOpen));
         this.#aborted = this.#aborted.filter((trial) => !news.aborted.includes(trial));
+        assert(this.#notes !== null, 'a look has read the notes');
         this.#keep(notesAfterTelling(this.#notes, news));
       },
     };
   }
 
+  // i[impl notify.remembers]
+  /** Null while the database cannot be read, which is a problem of `status`. Empty notes would repeat every alarm. */
+  #load(): NotifierNotes | null {
+    const { store, control } = this.#parts;
+    return whenStoreFails(
+      () => {
+        const stored = store.notes().notifier;
+        if (stored?.digest === this.#digest) return stored;
+        const [goodbyes, toldEvent] = [stored?.goodbyes ?? [], control.newestEvent()];
+        return { digest: this.#digest, hasGreeted: false, told: {}, goodbyes, toldEvent };
+      },
+      () => null,
+    );
+  }
+
   // i[impl notify.aborted]
   /** Reads the event log, because a trial can begin and end between two looks, or just before a restart. */
-  #readAborts(): void {
+  #readAborts(since: string): void {
     const { control } = this.#parts;
-    const reader = control.subscribe(this.#readEvent, (delivery) => {
+    const reader = control.subscribe(since, (delivery) => {
       if (delivery.kind !== 'event') return true;
       const { id: eventId, type, actor, data } = delivery.event;
       if (type === 'grove.trial-aborted') {
-        const trial = { id: Number(data.trial), seq: Number(data.seq), hasFailed: actor?.kind === 'node' };
+        const trial = { id: Number(data.trial), hasFailed: actor?.kind === 'node' };
         this.#aborted = [...this.#aborted, { ...trial, eventId }].slice(-abortedMax);
       }
-      // A deploy that replaces a trial with its own is an ordinary deploy.
-      if (type === 'grove.trial-started')
-        this.#aborted = this.#aborted.filter(({ seq }) => seq !== data.trial);
       return true;
     });
     reader.close();
@@ -137,16 +156,14 @@ export function storedNotes(store: DeskParts['store']): NotifierNotes | null {
 }
 
 /** Takes the verdicts without the words of `rollout`, which cost more than the judging. */
-function viewOf({ control, system, store, clock }: DeskParts): NodeView {
-  const { problems } = control.status();
-  const isPaused = runningTrialSummary({ system, clock })?.state === 'paused';
+function viewOf({ control, system, clock }: DeskParts): NodeView {
+  const [id, summary] = [system.standing?.trial?.id, runningTrialSummary({ system, clock })];
+  const isPaused = id !== undefined && summary?.state === 'paused';
   return {
     ownFingerprint: control.ownFingerprint,
     leads: system.standing?.role === 'leader',
     members: verdictsOf(system, clock)?.members ?? [],
-    problems,
-    hasStoppedApp:
-      problems.some(({ code }) => code === 'app-held') && store.apps.failingApps().some(({ held }) => held),
-    pausedTrial: isPaused ? (system.standing?.trial?.id ?? null) : null,
+    problems: control.status().problems,
+    pausedTrial: isPaused ? { id, hasFailed: summary.verdict === 'failed' } : null,
   };
 }

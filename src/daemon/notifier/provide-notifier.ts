@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { ActorRefFrom } from 'xstate';
 import { callbackActor, whenStoreFails } from '../../../actors/index.ts';
 import { notifierDelays, notifierMachine, sendFrom } from '../../../machines/index.ts';
-import type { NewsLooked, PostEnded } from '../../../machines/notifier/notifier-events.ts';
+import type { NewsLooked, PostEnded } from '../../../machines/notifier/notifier-machine.ts';
 import { graceSecondsDefault } from '../../fleet/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
@@ -11,7 +11,7 @@ import { type DeskParts, NewsDesk, storedNotes } from './news-desk.ts';
 import { postMessage } from './post-message.ts';
 
 export interface NotifyOptions {
-  readonly notify?: string | undefined;
+  readonly notify?: string | null | undefined;
   /** In seconds. */
   readonly notifyAfter?: number | undefined;
 }
@@ -25,7 +25,7 @@ export function provideNotifier(
   { notify: url, notifyAfter = graceSecondsDefault }: NotifyOptions,
   post = postMessage,
 ) {
-  if (url === undefined) {
+  if (url == null) {
     forgetReceiver(parts);
     return false as const;
   }
@@ -33,6 +33,7 @@ export function provideNotifier(
   const desk = new NewsDesk(parts, createHash('sha256').update(url).digest('hex'), graceMs);
   return notifierMachine.provide({
     actors: {
+      saveAtStop: callbackActor(() => () => desk.keepGoodbyes()),
       post: callbackActor(({ inbox, sendBack }) => {
         const { text, markTold } = desk.draft();
         const ending = new AbortController();

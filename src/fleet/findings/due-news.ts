@@ -8,7 +8,7 @@
  * What must always hold: news is noted as delivered only when the receiver has accepted it. So no message waits in a queue, and each try
  * has the findings of the last look.
  */
-import { type Finding, problemKey, type Subject, type Survey, type Told, trialKey } from './find-troubles.ts';
+import { type Finding, type Subject, type Survey, type Told, trialKey } from './find-troubles.ts';
 
 export const graceSecondsDefault = 300;
 
@@ -19,8 +19,6 @@ export interface NotifierNotes {
   /** The receiver has accepted the first message. */
   readonly hasGreeted: boolean;
   readonly told: Told;
-  /** The node led at its last look. */
-  readonly leads: boolean;
   readonly goodbyes: readonly string[];
   /** The id of an event of the node's log. The trials that were aborted up to it need no message. */
   readonly toldEvent: string;
@@ -28,8 +26,6 @@ export interface NotifierNotes {
 
 export interface AbortedTrial {
   readonly id: number;
-  /** The version that aborted it. */
-  readonly seq: number;
   /** The leader has aborted it by itself. Otherwise an operator did, or an operator's change. */
   readonly hasFailed: boolean;
   readonly eventId: string;
@@ -49,10 +45,12 @@ export interface News {
 // i[impl notify.steps-down]
 /** A node that stops leading no longer sees the members, the trials and the problems of the whole grove. That is no all-clear. */
 export function notesAfterLook(notes: NotifierNotes, { leads, findings, goodbyes }: Survey): NotifierNotes {
-  const stillSees = ([key, { kind }]: [string, Subject]) =>
-    kind === 'problem' && (!notes.leads || findings.has(key) || key === problemKey('no-links'));
-  const told = leads ? notes.told : Object.fromEntries(Object.entries(notes.told).filter(stillSees));
-  return { ...notes, told, leads, goodbyes };
+  const told = Object.entries(notes.told).flatMap(([key, subject]): [string, Subject][] => {
+    if (subject.kind !== 'problem') return leads ? [[key, subject]] : [];
+    const isOfGrove = (findings.get(key) ?? subject).isOfGrove === true;
+    return leads || !isOfGrove ? [[key, { ...subject, isOfGrove }]] : [];
+  });
+  return { ...notes, told: Object.fromEntries(told), goodbyes };
 }
 
 // i[impl notify.grace]
@@ -101,7 +99,7 @@ export function notesAfterTelling(notes: NotifierNotes, { alarms, allClears, abo
   const over = new Set([...allClears.keys(), ...aborted.map(({ id }) => trialKey(id))]);
   const told = Object.fromEntries([
     ...Object.entries(notes.told).filter(([key]) => !over.has(key)),
-    ...[...alarms].map(([key, { kind, name, apps }]) => [key, { kind, name, ...(apps && { apps }) }]),
+    ...[...alarms].map(([key, { state: _state, detail: _detail, ...subject }]) => [key, subject]),
   ]);
   return { ...notes, told, hasGreeted: true, toldEvent: aborted.at(-1)?.eventId ?? notes.toldEvent };
 }

@@ -19,6 +19,8 @@ export interface Subject {
   readonly kind: 'member' | 'trial' | 'problem';
   /** The member's label, the trial's number, or the problem's title. */
   readonly name: string;
+  /** Of a problem: the node sees it only because it leads. */
+  readonly isOfGrove?: boolean;
   /** The names of the apps that fail. */
   readonly apps?: readonly string[];
 }
@@ -39,9 +41,8 @@ export interface NodeView {
   readonly leads: boolean;
   readonly members: readonly JudgedMember[];
   readonly problems: readonly Described<ProblemCode>[];
-  /** The code `app-held` also stands for an operator's hold. True if the node itself has given up an app. */
-  readonly hasStoppedApp: boolean;
-  readonly pausedTrial: number | null;
+  /** `hasFailed`: the leader keeps trying to abort it. */
+  readonly pausedTrial: { readonly id: number; readonly hasFailed: boolean } | null;
 }
 
 export interface Survey {
@@ -58,7 +59,7 @@ export interface Survey {
 /** Thousands of keys may be stored, so a member's key has only the beginning of its fingerprint. */
 const memberKey = ({ fp }: JudgedMember) => `member ${fp.slice(0, 16)}`;
 export const trialKey = (id: number) => `trial ${id}`;
-export const problemKey = (code: ProblemCode) => `problem ${code}`;
+const problemKey = (code: ProblemCode) => `problem ${code}`;
 
 const troubledStates: readonly string[] = ['off', 'silent', 'behind', 'failing'];
 /**
@@ -72,6 +73,26 @@ const quietCodes: readonly ProblemCode[] = [
   'trial-paused',
   'notify-failing',
 ];
+/** A hold brings these problems, and so does a real failure. */
+const codesOfHold: readonly string[] = ['app-held', 'file-differs'];
+/** Most problems are read from the database, so beside one of these their absence proves nothing. */
+const blindingCodes: readonly ProblemCode[] = ['store-unreadable', 'store-damaged'];
+/** A leader has these for the whole grove, although no member reports the code. */
+const groveCodes: readonly ProblemCode[] = [
+  'certificate-ends',
+  'changes-undone',
+  'created-in-future',
+  'identity-conflict',
+  'param-unfit',
+  'recovery-key-needed',
+  'recovery-key-on-node',
+  'removed-key-can-lead',
+  'signers-differ',
+  'source-lacking',
+  'store-healed',
+  'unlisted-members',
+  'writes-lost',
+];
 const appsNamedMax = 3;
 
 // i[impl notify.findings]
@@ -84,33 +105,45 @@ export function findTroubles(
   const others = leads ? view.members.filter(({ fp }) => fp !== ownFingerprint) : [];
   const has = (wanted: ProblemCode) => view.problems.some(({ code }) => code === wanted);
   const isAlone = has('no-links');
-  const earlierGoodbyes = new Set(earlier.goodbyes);
+  const goodbyes = goodbyesOf(others, earlier.goodbyes);
   const own = view.members.find(({ fp }) => fp === ownFingerprint)?.evidence.heard?.report;
   const findings = problemFindings(view, others, own);
-  if (pausedTrial !== null) findings.set(trialKey(pausedTrial), { kind: 'trial', name: `${pausedTrial}` });
-  // Most problems are read from the database, so without it their absence proves nothing.
-  const mayLast = (told: Subject) =>
-    told.kind === 'problem' && (has('store-unreadable') || isUnproven(told, own));
-  const unsure = new Set(
-    Object.entries(earlier.told).flatMap(([key, told]) => (!findings.has(key) && mayLast(told) ? key : [])),
-  );
-  const goodbyes: string[] = [];
+  if (pausedTrial !== null) {
+    const verdict = pausedTrial.hasFailed && { detail: 'it has failed, and is not aborted yet' };
+    findings.set(trialKey(pausedTrial.id), { kind: 'trial', name: `${pausedTrial.id}`, ...verdict });
+  }
+  const isBlind = blindingCodes.some(has);
+  const unsure = new Set<string>();
+  for (const [key, told] of Object.entries(earlier.told)) {
+    if (told.kind !== 'problem' || findings.has(key)) continue;
+    const isHidden = isBlind && !blindingCodes.map(problemKey).includes(key);
+    if (isHidden || isUnproven(told, own)) unsure.add(key);
+  }
   for (const member of others) {
     const key = memberKey(member);
     const { label: name, verdict, evidence } = member;
-    const isAway = verdict.state === 'off' || verdict.state === 'silent';
-    const hasSaidGoodbye =
-      isAway && (evidence.loss?.hasLeft || evidence.loss?.hasStopped || earlierGoodbyes.has(key));
-    if (hasSaidGoodbye) goodbyes.push(key);
     // i[impl notify.alone]
-    // A leader without a link cannot tell the failure of a member from that of its own line.
-    const standing = isAlone && !hasSaidGoodbye ? 'unsure' : standingOf(member, earlier.told[key]);
+    // A leader without a link cannot tell the failure of a member from that of its own line, and one that has just started is still waiting.
+    const isUnheard = (isAlone || verdict.cause === 'awaited') && !goodbyes.has(key);
+    const standing = isUnheard ? 'unsure' : standingOf(member, earlier.told[key]);
     if (standing === 'unsure') unsure.add(key);
     if (standing !== 'troubled') continue;
     const failures = verdict.state === 'failing' ? failuresOf(evidence.heard?.report) : [];
     findings.set(key, { kind: 'member', name, state: verdict.state, ...appsDetail(failures) });
   }
-  return { leads, findings, unsure, members: new Set(others.map(memberKey)), goodbyes };
+  return { leads, findings, unsure, members: new Set(others.map(memberKey)), goodbyes: [...goodbyes] };
+}
+
+/** The keys of the members that closed their link to stop or to leave, and are still away. */
+export function goodbyesOf(
+  members: readonly JudgedMember[],
+  earlier: readonly string[],
+): ReadonlySet<string> {
+  const known = new Set(earlier);
+  const away = members.filter(({ verdict: { state } }) => state === 'off' || state === 'silent');
+  const hasSaidGoodbye = (member: JudgedMember) =>
+    member.evidence.loss?.hasLeft || member.evidence.loss?.hasStopped || known.has(memberKey(member));
+  return new Set(away.filter(hasSaidGoodbye).map(memberKey));
 }
 
 // i[impl notify.all-clear]
@@ -121,16 +154,17 @@ function standingOf(
   if (state === 'up-to-date') return 'well';
   const report = cause === null ? heard?.report : undefined;
   if (state === 'failing' && report !== undefined && isOnlyHeld(report))
-    return isUnproven(told, report) || detailsOf(report).troubles.some(isFailure) ? 'unsure' : 'well';
+    return isUnproven(told, report) ? 'unsure' : 'well';
   if (troubledStates.includes(state)) return 'troubled';
   // A change may wait for its window for days, and the member runs well meanwhile.
   const rests = state === 'applying' && report !== undefined && onlyRests(report);
   return rests ? 'well' : 'unsure';
 }
 
-/** An app whose failure was told is still changing, or is held, which stops its checks. */
+/** An app whose failure was told fails in another way, is still changing, or is held, which stops its checks. */
 function isUnproven(told: Subject | undefined, report: Said | undefined): boolean {
-  const isOpen = (one: AppTrouble) => one.code === 'on-hold' || meaningOf(one).outcome === 'busy';
+  const isOpen = (one: AppTrouble) =>
+    isFailure(one) || one.code === 'on-hold' || meaningOf(one).outcome === 'busy';
   return (
     report !== undefined && troublesOf(report).some((one) => told?.apps?.includes(one.app) && isOpen(one))
   );
@@ -141,25 +175,27 @@ function onlyRests(report: Said): boolean {
   return troubles.length > 0 && troubles.every((one) => meaningOf(one).outcome !== 'busy' && !isFailure(one));
 }
 
-/** Whatever makes the member count as failing is a trouble of an app that an operator holds. */
+/** The member counts as failing only because an operator holds an app. */
 function isOnlyHeld(report: Said): boolean {
-  const { troubles } = detailsOf(report);
-  const held = troubles.flatMap(({ app, code }) => (code === 'on-hold' ? [app] : []));
-  const excused = ['app-held', ...troubles.flatMap(({ app, code }) => (held.includes(app) ? [code] : []))];
-  return (
-    held.length > 0 &&
-    failuresOf(report).length === 0 &&
-    report.problems.every((code) => excused.includes(code) || problemEntry(code)?.memberIs !== 'failing')
-  );
+  const isExcused = (code: string) =>
+    codesOfHold.includes(code) || problemEntry(code)?.memberIs !== 'failing';
+  return heldApps(report).length > 0 && failuresOf(report).length === 0 && report.problems.every(isExcused);
+}
+
+function heldApps(report: Said | undefined): readonly string[] {
+  const troubles = report === undefined ? [] : detailsOf(report).troubles;
+  return troubles.flatMap(({ app, code }) => (code === 'on-hold' ? [app] : []));
 }
 
 function isFailure(trouble: AppTrouble): boolean {
   return meaningOf(trouble).isFailure === true || problemEntry(trouble.code)?.memberIs === 'failing';
 }
 
-/** Without those of held apps. */
+/** A held app can fail too. Its edited file is no failure, because that is what a hold is for. */
 function failuresOf(report: Said | undefined): readonly AppTrouble[] {
-  return report === undefined ? [] : troublesOf(report).filter(isFailure);
+  const held = heldApps(report);
+  const failures = report === undefined ? [] : detailsOf(report).troubles.filter(isFailure);
+  return failures.filter(({ app, code }) => code !== 'file-differs' || !held.includes(app));
 }
 
 // i[impl notify.quiet]
@@ -170,11 +206,14 @@ function problemFindings(
 ): Map<string, Finding> {
   const hasOnlyInvited =
     view.leads && others.every(({ verdict: { state } }) => state === 'invited' || state === 'unknown');
-  const isOrdinary = (code: ProblemCode) =>
-    quietCodes.includes(code) ||
-    (code === 'app-held' && !view.hasStoppedApp) ||
-    (code === 'no-links' && hasOnlyInvited);
   const failures = failuresOf(own);
+  const isOfHold = (code: ProblemCode) =>
+    codesOfHold.includes(code) && heldApps(own).length > 0 && !failures.some((one) => one.code === code);
+  const isOrdinary = (code: ProblemCode) =>
+    quietCodes.includes(code) || isOfHold(code) || (code === 'no-links' && hasOnlyInvited);
+  const isOfOthers = (code: ProblemCode) =>
+    !own?.problems.includes(code) &&
+    others.some(({ evidence }) => evidence.heard?.report.problems.includes(code));
   const findings = new Map<string, Finding>();
   for (const { code, title = code, message } of view.problems) {
     if (isOrdinary(code) || findings.has(problemKey(code))) continue;
@@ -183,7 +222,8 @@ function problemFindings(
       code === 'certificate-ends'
         ? { detail: message }
         : appsDetail(failures.filter((trouble) => trouble.code === code));
-    findings.set(problemKey(code), { kind: 'problem', name: title, ...detail });
+    const isOfGrove = view.leads && (groveCodes.includes(code) || isOfOthers(code));
+    findings.set(problemKey(code), { kind: 'problem', name: title, isOfGrove, ...detail });
   }
   return findings;
 }

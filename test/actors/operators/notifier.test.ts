@@ -21,10 +21,10 @@ import {
   leader,
   one,
   other,
+  setLeaderDiskFull,
   shop,
   startAgain,
   step,
-  tryEdit,
   tryRelease,
   two,
 } from '../trial/trial-grove.ts';
@@ -41,6 +41,7 @@ let triesMs: number[];
 let answer: string | null | 'none';
 let problems: Problem[];
 let isDiskFull: boolean;
+let isUnreadable = false;
 
 function notify(node = leader, options: NotifyOptions = { notify: url, notifyAfter: graceSeconds }) {
   const { system, clock, fingerprint: ownFingerprint } = node;
@@ -48,7 +49,11 @@ function notify(node = leader, options: NotifyOptions = { notify: url, notifyAft
     if (isDiskFull) throw new StoreError('disk_full', 'the disk is full');
     node.store.keepNotes(notes);
   };
-  const parts = { system, clock, store: { ...node.store, keepNotes } };
+  const notes = () => {
+    if (isUnreadable) throw new StoreError('disk_full', 'a read has failed');
+    return node.store.notes();
+  };
+  const parts = { system, clock, store: { ...node.store, keepNotes, notes } };
   const partProblems = () => [...problems, ...notifierProblems(system.supervisor.system.get('notifier'))];
   const control = createNodeControl({
     ...parts,
@@ -167,6 +172,32 @@ it('gives the all-clear for an unhealthy app when its check passes, whichever ap
   expect((await during(300)).flat().toSorted()).toEqual(['Resolved: An app is unhealthy.', ...isWell]);
 });
 
+// i[verify notify.all-clear]
+it('tells the failure of a held app, and keeps it open while the app fails in another way', async () => {
+  const { confirm: _, ...unchecked } = shop();
+  await install(unchecked, [leader, one]);
+  await leader.set('release', 'on_change');
+  await during(3);
+  for (const node of [leader, one]) await node.askApp('shop', { what: 'hold', forMs: null, lastGood: false });
+  expect((await during(toldSeconds)).flat()).toEqual([
+    'An app fails: shop (step on_change).',
+    'Member node-2 is failing: shop (step on_change).',
+  ]);
+  await leader.change({ kind: 'params', set: [], unset: ['release'] }, { force: true });
+  leader.hooks.manner = () => ({ exitCode: 0 });
+  await leader.askApp('shop', { what: 'resume' });
+  expect((await during(400)).flat()).toEqual(['An app follows a param that does not exist: shop.']);
+});
+
+// i[verify notify.quiet]
+it('waits for a member as long as a leader that has just started does', async () => {
+  for (const node of [leader, two, other, one]) await node.stop();
+  for (const node of [leader, two, other]) startAgain(node);
+  notify();
+  expect(await during(55)).toEqual([]);
+  expect(await during(toldSeconds)).toEqual([isOff]);
+});
+
 // i[verify notify.all-clear] i[verify notify.quiet]
 it.each(['02:00-04:00', 'never'])(
   'takes a member whose change waits for the hours %s as well',
@@ -211,23 +242,22 @@ describe('an ordinary day', () => {
     await during(20);
     await restartLeader();
     await during(20);
-    const aborts = await tryRelease('1.6');
-    await during(5);
-    const replacing = { set: [{ name: 'release', kind: 'text', value: '1.7' } as const], aborts };
-    await tryEdit(replacing);
+    await tryRelease('1.6');
     await during(120);
     for (const node of [leader, one])
       await node.askApp('shop', { what: 'hold', forMs: null, lastGood: false });
     await leader.set('release', '1.8');
     await during(300);
-    expect(leader.eventsOfType('grove.trial-aborted')).toHaveLength(1);
+    expect(leader.eventsOfType('grove.trial-promoted')).toHaveLength(1);
     expect(texts).toHaveLength(1);
   });
 
-  it('is silent on a leader whose only member has not joined yet', async () => {
+  it('is silent on a leader whose only member has not joined yet, and whose local app is held', async () => {
     const founder = grove.node(8);
     await founder.found();
     await founder.change({ kind: 'invite', member: { fp: signerOf(9).fingerprint, label: 'later' } });
+    await install(shop({ follow: {} }), [founder]);
+    await founder.askApp('shop', { what: 'hold', forMs: null, lastGood: false });
     const { control } = notify(founder);
     expect(await during(toldSeconds)).toEqual([[greeting]]);
     expect(control.status().problems.map(({ code }) => code)).toContain('no-links');
@@ -237,12 +267,10 @@ describe('an ordinary day', () => {
 // i[verify notify.alone]
 it('on a leader without a link, names only the members that said goodbye, also after its restart', async () => {
   await one.stop();
-  await during(10);
   for (const node of [two, other]) await node.crash();
-  await restartLeader();
-  await during(10);
-  await restartLeader();
-  expect(await during(600)).toEqual([['No other member is linked.', ...isOff]]);
+  running.close();
+  await restartLeader({ notify: `${url}-2`, notifyAfter: graceSeconds });
+  expect(await during(600)).toEqual([[greeting], ['No other member is linked.', 'Member node-2 is silent.']]);
   startAgain(two);
   const lines = (await during(300)).flat();
   expect(lines.toSorted()).toEqual(['Member node-4 is off.', 'Resolved: No other member is linked.']);
@@ -255,8 +283,10 @@ it("tells of a problem by its title, once for each code, and on a member of noth
   await one.stop();
   problems = ['/srv/a', '/srv/b'].map((dataDir) => problemOf('network-disk', { dataDir, network: 'nfs' }));
   expect(await during(toldSeconds)).toEqual([[greeting], ['The database is on a network disk.']]);
+  problems = [{ code: 'store-damaged', title: 'Damaged', message: '' }];
+  expect(await during(toldSeconds)).toEqual([['Damaged.']]);
   problems = [problemOf('store-unreadable', { part: 'the database', error: 'I/O error' })];
-  expect(await during(toldSeconds)).toEqual([['The database cannot be read.']]);
+  expect(await during(toldSeconds)).toEqual([['The database cannot be read.', 'Resolved: Damaged.']]);
   problems = [];
   expect(await during(toldSeconds)).toEqual([
     ['Resolved: The database is on a network disk.', 'Resolved: The database cannot be read.'],
@@ -287,6 +317,14 @@ describe('a trial', () => {
     expect(await during(1)).toEqual([[`Trial ${id} was aborted by an operator.`]]);
   });
 
+  it('whose abort is refused is paused with its verdict', async () => {
+    const id = await tryRelease('confirm');
+    setLeaderDiskFull(true);
+    expect((await during(90)).flat()).toContain(
+      `Trial ${id} is paused: it has failed, and is not aborted yet.`,
+    );
+  });
+
   it('that is paused is one finding, which its abort ends', async () => {
     const id = await tryRelease('1.6');
     await handOver(other);
@@ -300,15 +338,22 @@ describe('a trial', () => {
 // i[verify notify.steps-down]
 it("follows a change of leaders, and the former leader drops the grove's findings without a message", async () => {
   await one.stop();
-  problems = [problemOf('helper-silent', 'node-3')];
+  const ending = { places: 'cert', areSeveral: false, at: 'noon', hasEnded: true };
+  problems = [problemOf('helper-silent', null), problemOf('certificate-ends', ending)];
   await during(toldSeconds);
   await handOver(two);
   problems = [];
   notify(two);
   await during(300);
-  expect(texts.slice(2).map((text) => text.split('\n').slice(0, 2))).toEqual([
-    ['Grove node node-3:', greeting],
+  expect(
+    texts
+      .slice(2)
+      .map((text) => text.split('\n').slice(0, -1))
+      .toSorted(),
+  ).toEqual([
+    ['Grove node node-1:', 'Resolved: The root helper does not answer.'],
     ['Grove node node-3:', ...isOff],
+    ['Grove node node-3:', greeting],
   ]);
 });
 
@@ -325,6 +370,16 @@ describe('what was told', () => {
     startAgain(one);
     expect(await during(60)).toEqual([isWell]);
     expect(JSON.stringify(leader.store.notes())).not.toMatch(/chat|secret/);
+  });
+
+  it('survives a read error at the start', async () => {
+    await during(toldSeconds);
+    await leader.stop();
+    startAgain(leader);
+    isUnreadable = true;
+    notify();
+    isUnreadable = false;
+    expect(await during(120)).toEqual([]);
   });
 
   it('survives a replacement of the actor while the disk is full, and is stored afterwards', async () => {

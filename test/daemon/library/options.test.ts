@@ -76,6 +76,7 @@ it.each(['plenty', '-1', ' ', true, {}])('takes the default for the size %j, and
 // i[verify notify.secret]
 it('refuses a URL of notify that is none without repeating it, and a grace time below a second', () => {
   expect(() => read({ notify: 'chat.example.org/hunter2' })).toThrow(/^(?!.*hunter).*options\.notify/);
+  expect(read({ notify: null }).options).toEqual({ notify: null });
   expect(() => read({ notifyAfter: 0 })).toThrow('options.notifyAfter');
   expect(read({ notify: new URL('https://chat.example.org/a'), notifyAfter: '60' }).options).toEqual({
     notify: 'https://chat.example.org/a',
