@@ -71,7 +71,9 @@ jobs:
         with:
           name: packages
           path: packages/
-      - run: gh release create "$GITHUB_REF_NAME" packages/* --verify-tag --notes 'See CHANGELOG.md and docs/upgrading.md.'
+      - run: gh release create "$GITHUB_REF_NAME" packages/* --verify-tag --prerelease="$IS_PRERELEASE" --notes 'See CHANGELOG.md and docs/upgrading.md.'
         env:
+          # Otherwise GitHub would offer a tag such as v1.2.3-rc.1 as the latest release.
+          IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
