@@ -48,14 +48,24 @@ render:
         served=/etc/nginx/grove-https-served.pem
         [[ -e $served ]] || served=/etc/nginx/grove-https.pem
 
-        # An app may be giving a name up in this same version. So it gets some seconds, and then 75 asks for a later try.
+        served_has() { openssl x509 -in "$served" -noout "$@" 2>/dev/null; }
+        # An app's wildcard also stands for the served certificate's names below it.
+        names_below() { [[ $1 != '*'* ]] || served_has -ext subjectAltName | grep -oiP "DNS:\K[^,]+\Q${1:1}\E(?=,|$)"; }
+
+        # An app may be giving a name up in this same version. So the apps get 20 seconds in all, and then 75 asks for a later try.
         check_dropped_names() {
-          [[ $REASON != undo && $REASON != drift ]] || return 0
-          while IFS=: read -r file name; do
-            if next_covers "$name" || ! covers "$served" "$name"; then continue; fi
-            for _ in {1..5}; do sleep 1; grep -qsxF "$name" "$file" || continue 2; done
-            app=$(basename "${file%/*}" | cut -c 2-)
-            refuse "the next certificate lacks $name, which the app $app lists: keep it in https-names and the certificate, or take it from $app-names" 75
+          local waited=0
+          [[ $REASON != undo && $REASON != drift && $(served_has -issuer) != *'(STAGING)'* ]] || return 0
+          while IFS=: read -r file listed; do
+            for name in "$listed" $(names_below "$listed"); do
+              if next_covers "$name" || ! covers "$served" "$name"; then continue; fi
+              while grep -qsxF "$listed" "$file"; do
+                app=$(basename "${file%/*}" | cut -c 2-)
+                ((waited++ < 20)) ||
+                  refuse "the next certificate lacks $name, which the app $app lists: keep it in https-names and the certificate, or take $listed from $app-names" 75
+                sleep 1
+              done
+            done
           done < <(set +f; grep -sH . /srv/.[!.]*/host-names)
         }
 

@@ -63,6 +63,7 @@ issue('ended-leaf', 'middle', { toDays: -1 });
 issue('orphan-leaf', 'old-middle');
 issue('staging', 'staging', { subject: '(STAGING)Wheat' });
 issue('staging-leaf', 'staging');
+issue('staging-both-leaf', 'staging', { names: `${host},DNS:wiki.example.org` });
 issue('wide-leaf', 'middle', { names: '*.example.org' });
 issue('both-leaf', 'middle', { names: `${host},DNS:wiki.example.org` });
 
@@ -133,10 +134,10 @@ describe.each([
 ])('%s that has only the name of the shop', (_, chain) => {
   const refused = /^75 the next certificate lacks Wiki\.example\.org, which the app wiki lists/;
   /** `meanwhile` runs in place of each pause of the check. */
-  const judgeBesideWiki = (served: string, reason: string, meanwhile = ':') => {
+  const judgeBesideWiki = (served: string, reason: string, meanwhile = ':', listed = 'Wiki.example.org') => {
     mkdirSync(join(directory, '.wiki'), { recursive: true });
     onTestFinished(() => rmSync(join(directory, '.wiki'), { recursive: true }));
-    write('.wiki/host-names', 'elsewhere.example.net\nWiki.example.org\n');
+    write('.wiki/host-names', `elsewhere.example.net\n${listed}\n`);
     return judge(chain, served, reason, { 'BASH_FUNC_sleep%%': `() { ${meanwhile}; }` });
   };
 
@@ -144,10 +145,22 @@ describe.each([
     ['is refused while the wiki has its name in the served one', 'both-leaf middle', 'changed', refused],
     ['is refused while a served wildcard covers the wiki', 'wide-leaf middle', 'retry', refused],
     ['passes if the served one does not cover the wiki either', 'next-leaf middle', 'changed', passes],
+    ['passes if the served one is of a staging server', 'staging-both-leaf', 'changed', passes],
     ['passes in an undo', 'both-leaf middle', 'undo', passes],
     ['passes in a repair', 'both-leaf middle', 'drift', passes],
   ])('%s', (_, served, reason, verdict) => {
     expect(judgeBesideWiki(served, reason)).toMatch(verdict);
+  });
+
+  it.each([
+    [
+      'is refused',
+      '*.Example.org',
+      /^75 .*lacks wiki\.example\.org, .*take \*\.Example\.org from wiki-names/,
+    ],
+    ['passes', '*.shop.example.org', passes],
+  ])('%s if the wiki lists %s', (_, listed, verdict) => {
+    expect(judgeBesideWiki('both-leaf middle', 'changed', ':', listed)).toMatch(verdict);
   });
 
   it('passes if the wiki gives its name up during the check', () => {
