@@ -5,13 +5,14 @@ import { pathToFileURL } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/index.ts';
 import { readOptions } from '../../../src/daemon/library/read-options.ts';
+import { silentNodeLog } from '../../../src/daemon/log.ts';
 import { settingRows } from '../../../src/daemon/settings-table.ts';
 import { temporaryDirectory } from '../../cli/ctl.ts';
 import { operatedNode } from '../secret-nodes.ts';
 
 function read(given: object) {
   const warnings: string[] = [];
-  const log = { info: () => {}, warn: (_: object, message: string) => warnings.push(message) };
+  const log = { ...silentNodeLog, warn: (_: object, message: string) => void warnings.push(message) };
   const { dataDir: _, log: __, ...options } = readOptions({ dataDir: 'data', log, ...given } as NodeOptions);
   return { options, warnings };
 }
