@@ -34,6 +34,8 @@ await build({
     // The rules and the texts are pure functions: the page takes the few it uses and nothing that only their neighbours need.
     rolldownOptions: {
       treeshake: { moduleSideEffects: (id) => !/\/src\/(?:protocol|fleet|text|apps\/rules)\//.test(id) },
+      // A constant in the place of its name compresses better than an export and an import between two files.
+      optimization: { inlineConst: { mode: 'all', pass: 3 } },
       // One file has the first view, and one the operator's other views. Dozens of shared parts would compress worse, and cost a request each.
       output: {
         codeSplitting: {

@@ -17,16 +17,16 @@ import { Strip } from './strip.tsx';
 
 /** The overview comes with the page, so that the first verdict needs no further request. */
 const loaders: { readonly [view in Exclude<View, 'overview'>]: () => Promise<ComponentType> } = {
-  params: async () => (await import('../params/params-view.tsx')).ParamsView,
-  members: async () => (await import('../members/members-view.tsx')).MembersView,
-  apps: async () => (await import('../fleet/apps-view.tsx')).AppsView,
-  history: async () => (await import('../history/history-view.tsx')).HistoryView,
-  node: async () => (await import('../node/node-view.tsx')).NodeView,
+  params: async () => (await import('./operator-views.ts')).ParamsView,
+  members: async () => (await import('./operator-views.ts')).MembersView,
+  apps: async () => (await import('./operator-views.ts')).AppsView,
+  history: async () => (await import('./operator-views.ts')).HistoryView,
+  node: async () => (await import('./operator-views.ts')).NodeView,
   machines: async () => (await import('../machines/machines-view.tsx')).MachinesView,
   convergence: async () => (await import('../convergence/convergence-view.tsx')).ConvergenceView,
 };
 
-const loadDialogs = async () => (await import('../grove/dialogs.tsx')).Dialogs;
+const loadDialogs = async () => (await import('./operator-views.ts')).Dialogs;
 
 const sessionOver = { code: 'unauthorized', message: 'the session of this page is over' };
 

@@ -10,12 +10,10 @@ import { GroupsDialog } from '../members/groups-dialog.tsx';
 import { InvitationDialog, InviteDialog } from '../members/invite-dialog.tsx';
 import { AcceptJumpDialog } from '../node/dialog-accept-jump.tsx';
 import { JoinDialog } from '../node/dialog-join.tsx';
-import { Lazy } from '../parts/lazy.tsx';
+import { SuccessionDialogs } from '../node/dialogs-succession.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
 import { RetryDialog } from './retry-dialog.tsx';
-
-const loadSuccession = async () => (await import('../node/dialogs-succession.tsx')).SuccessionDialogs;
 
 // w[impl view.dangerous]
 export function Dialogs() {
@@ -73,6 +71,6 @@ function dialogOf(open: OpenDialog) {
     case 'rename':
       return <RenameDialog member={open.member} />;
     default:
-      return <Lazy load={loadSuccession} />;
+      return <SuccessionDialogs />;
   }
 }

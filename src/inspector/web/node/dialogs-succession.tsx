@@ -1,7 +1,4 @@
-/**
- * The dialogs about who leads the grove now and next. The page loads this module when a user opens the first of these
- * dialogs.
- */
+/** The dialogs about who leads the grove now and next. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { recoveryFileText, signerOfSeed, termsVersion } from '../../../protocol/index.ts';

@@ -1,0 +1,7 @@
+/** The views and dialogs that the build puts into one file. Imported one by one, each would cost a further request. */
+export { AppsView } from '../fleet/apps-view.tsx';
+export { Dialogs } from '../grove/dialogs.tsx';
+export { HistoryView } from '../history/history-view.tsx';
+export { MembersView } from '../members/members-view.tsx';
+export { NodeView } from '../node/node-view.tsx';
+export { ParamsView } from '../params/params-view.tsx';
