@@ -211,6 +211,17 @@ it('refuses wrong values in every public function, and takes a correct change ri
 });
 
 // i[verify library.arguments]
+it.each([80n, Symbol('wrong'), '', 'a\0b'])(
+  'asks no member for the diagnosis of an app named %o',
+  async (app) => {
+    const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+    expect(await leader.control.diagnose?.(member.fingerprint, app as string)).toMatchObject({
+      reason: { code: 'invalid_request', message: 'app: must be the name of an app' },
+    });
+  },
+);
+
+// i[verify library.arguments]
 it('names the wrong field, and gives a missing author a name', async () => {
   const node = await operatedNode();
   const execute = node.control.execute as (command: unknown) => Promise<unknown>;
