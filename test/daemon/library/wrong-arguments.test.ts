@@ -222,6 +222,19 @@ it.each([80n, Symbol('wrong'), '', 'a\0b'])(
 );
 
 // i[verify library.arguments]
+it.each([
+  ['a list', [80n]],
+  ['a misspelt field', { App: 'shop' }],
+  ['a text', 'shop'],
+])('publishes no retry with %s as its scope', async (_, scope) => {
+  const [node] = (await groveOf()) as [OperatedNode];
+  const change = { kind: 'retry', scope };
+  expect(await node.control.execute({ type: 'change', change } as never, me)).toMatchObject({
+    reason: { message: 'command.change.scope: must be an object with only app, on, param and restart' },
+  });
+});
+
+// i[verify library.arguments]
 it('names the wrong field, and gives a missing author a name', async () => {
   const node = await operatedNode();
   const execute = node.control.execute as (command: unknown) => Promise<unknown>;
