@@ -1,4 +1,4 @@
-/** The dialogs about who leads the grove now and next. */
+/** The dialogs for a change of the leader, for standbys and for the recovery key. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { recoveryFileText, signerOfSeed, termsVersion } from '../../../protocol/index.ts';
