@@ -226,6 +226,7 @@ it.each([
   ['a list', [80n]],
   ['a misspelt field', { App: 'shop' }],
   ['a text', 'shop'],
+  ['the field group of a restart', { group: 'north' }],
 ])('publishes no retry with %s as its scope', async (_, scope) => {
   const [node] = (await groveOf()) as [OperatedNode];
   const change = { kind: 'retry', scope };
