@@ -64,9 +64,10 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   files            carried files behind NAT: a bad program, a power cut, a full disk, a healing, a restore and a takeover
   real             software from Debian and npm through releases, migrations and undos, and every command of docs/deploying.md
   upgrade          upgrades from 0.11.0 and from this build with a carried package, and one that goes back
-  web              the recipes web-service, web-site and https: the next five parts
+  web              the recipes web-service, web-site and https: the next six parts
   web-releases     good and bad releases under load, migrations and power cuts
   web-https        two apps by name under load, with a worker and a timer, through releases and certificates
+  web-certbot      a public server's own certificates from Pebble, under load, through changes of names and renewals
   web-php          Slim, WordPress and a static site
   web-failures     each failed release shows its own cause, and so does a reload that nginx ignores
   web-upgrade      from the recipes of 0.9.0 to these, under load
