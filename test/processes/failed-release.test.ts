@@ -17,6 +17,8 @@ it("a failed release ends with the program's error, and with advice that works",
   const [office, site] = await Promise.all([place.start('office', { env }), place.start('site', { env })]);
   await formGrove(place, office, site);
   await office.ask('rename', 'member 0', 'site');
+  // The leader refuses a trial on a member whose first report has not arrived.
+  await office.ask('rollout', '--wait', '--all');
   const run = (words: string, terminal = false, { dataDir } = office) =>
     ctl(['--data-dir', dataDir, ...words.split(' ')], { terminal, env: { NO_COLOR: '1' } });
   mkdirSync(at('shop'));
