@@ -59,6 +59,10 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
         await untilAppsAreReported(daemons);
         continue;
       }
+      if (step === 'wait until no member is silent') {
+        await untilNoMemberIsSilent(daemons.get('office') as Daemon);
+        continue;
+      }
       if (step.startsWith('wait')) {
         await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
         if (step === 'wait') await untilAppsAreReported(daemons);
@@ -95,6 +99,21 @@ async function untilAllHaveReported(leader: Daemon): Promise<void> {
     return members.filter(({ state, seq }) => seq === null && state !== 'revoked');
   };
   await vi.waitFor(async () => expect(await unheard()).toEqual([]), { timeout: deadlineMs, interval: 100 });
+}
+
+/**
+ * For its first minute, a leader calls an absent former member silent. After that the member is off, and its advice has a command.
+ * The transcripts have that command, and a fast machine reaches their steps within the minute.
+ */
+async function untilNoMemberIsSilent(leader: Daemon): Promise<void> {
+  const states = async () => {
+    const { members } = (await leader.ask('rollout')) as { members: { state: string }[] };
+    return members.map(({ state }) => state);
+  };
+  await vi.waitFor(async () => expect(await states()).not.toContain('silent'), {
+    timeout: deadlineMs,
+    interval: 100,
+  });
 }
 
 /** What a publish says of a param's followers depends on the site's report. Releases without `apps fleet` say nothing of them. */

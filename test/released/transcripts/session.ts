@@ -393,6 +393,7 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
   [
     '0.8.0',
     steps(`
+      wait until no member is silent
       office: check ~/orders.yaml
       office: apps deploy ~/orders.yaml --key ~/daily --on clinic-7 --message "Take orders" --yes
       office: apps rollback orders
