@@ -60,13 +60,13 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
         continue;
       }
       if (step === 'wait until no member is silent') {
-        await untilNoMemberIsSilent(daemons.get('office') as Daemon);
+        await untilNoMember(daemons.get('office') as Daemon, isSilent);
         continue;
       }
       if (step.startsWith('wait')) {
         await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
         if (step === 'wait') await untilAppsAreReported(daemons);
-        if (step.endsWith('report')) await untilAllHaveReported(daemons.get('office') as Daemon);
+        if (step.endsWith('report')) await untilNoMember(daemons.get('office') as Daemon, hasNotReported);
         continue;
       }
       const [, node = '', line = '', target] = /^(\S+): (.*?)(?: > ~\/(\S+))?$/.exec(step) ?? [];
@@ -93,27 +93,25 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
   }
 }
 
-async function untilAllHaveReported(leader: Daemon): Promise<void> {
-  const unheard = async () => {
-    const { members } = (await leader.ask('rollout')) as { members: { state: string; seq: number | null }[] };
-    return members.filter(({ state, seq }) => seq === null && state !== 'revoked');
-  };
-  await vi.waitFor(async () => expect(await unheard()).toEqual([]), { timeout: deadlineMs, interval: 100 });
+interface ListedMember {
+  readonly state: string;
+  readonly seq: number | null;
 }
 
+const hasNotReported = ({ state, seq }: ListedMember) => seq === null && state !== 'revoked';
+
 /**
- * For its first minute, a leader calls an absent former member silent. After that the member is off, and its advice has a command.
- * The transcripts have that command, and a fast machine reaches their steps within the minute.
+ * In the leader's first minute, `rollout` lists the re-invited `spare` as `silent`, without `actions`. The transcripts were recorded
+ * after that minute, and have `actions` for `spare`. A fast machine must wait for the minute to end.
  */
-async function untilNoMemberIsSilent(leader: Daemon): Promise<void> {
-  const states = async () => {
-    const { members } = (await leader.ask('rollout')) as { members: { state: string }[] };
-    return members.map(({ state }) => state);
+const isSilent = ({ state }: ListedMember) => state === 'silent';
+
+async function untilNoMember(leader: Daemon, matches: (member: ListedMember) => boolean): Promise<void> {
+  const matching = async () => {
+    const { members } = (await leader.ask('rollout')) as unknown as { members: ListedMember[] };
+    return members.filter(matches);
   };
-  await vi.waitFor(async () => expect(await states()).not.toContain('silent'), {
-    timeout: deadlineMs,
-    interval: 100,
-  });
+  await vi.waitFor(async () => expect(await matching()).toEqual([]), { timeout: deadlineMs, interval: 100 });
 }
 
 /** What a publish says of a param's followers depends on the site's report. Releases without `apps fleet` say nothing of them. */
