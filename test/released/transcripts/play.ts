@@ -55,18 +55,8 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
 
     const transcript: Transcript[number][] = [];
     for (const step of steps) {
-      if (step === 'wait for the apps of clinic-7') {
-        await untilAppsAreReported(daemons);
-        continue;
-      }
-      if (step === 'wait until no member is silent') {
-        await untilNoMember(daemons.get('office') as Daemon, isSilent);
-        continue;
-      }
       if (step.startsWith('wait')) {
-        await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
-        if (step === 'wait') await untilAppsAreReported(daemons);
-        if (step.endsWith('report')) await untilNoMember(daemons.get('office') as Daemon, hasNotReported);
+        await playWait(step, daemons, programs.daemon !== undefined);
         continue;
       }
       const [, node = '', line = '', target] = /^(\S+): (.*?)(?: > ~\/(\S+))?$/.exec(step) ?? [];
@@ -93,12 +83,27 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
   }
 }
 
-interface ListedMember {
-  readonly state: string;
-  readonly seq: number | null;
+async function playWait(
+  step: string,
+  daemons: ReadonlyMap<string, Daemon>,
+  isRecording: boolean,
+): Promise<void> {
+  const office = daemons.get('office') as Daemon;
+  if (step === 'wait for the apps of clinic-7') return untilAppsAreReported(daemons);
+  if (step === 'wait until no member is silent') return untilNoMember(office, isSilent);
+  await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
+  if (step === 'wait') await untilAppsAreReported(daemons);
+  // `grove peers` takes `program` from the members' reports. A recording skips this wait, because the first release has no `rollout`.
+  if (step.endsWith('report') || (step === 'wait' && !isRecording))
+    await untilNoMember(office, hasNotReported);
 }
 
-const hasNotReported = ({ state, seq }: ListedMember) => seq === null && state !== 'revoked';
+interface ListedMember {
+  readonly state: string;
+  readonly heard_at: string | null;
+}
+
+const hasNotReported = ({ state, heard_at }: ListedMember) => heard_at === null && state !== 'revoked';
 
 /**
  * In the leader's first minute, `rollout` lists the re-invited `spare` as `silent`, without `actions`. The transcripts were recorded
