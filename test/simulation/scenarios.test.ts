@@ -1,5 +1,13 @@
-/** The library of scenarios, each with a seed or two: no check finds anything. More seeds: `grove-sim --scenario … --seeds N`. */
+/**
+ * The library of scenarios, each with a seed or two: no check finds anything. More seeds: `grove-sim --scenario … --seeds N`.
+ *
+ * The hash of each scenario's run is pinned. A hash that moves shows a change of behaviour, which may be right. If you meant the
+ * change, record the pins, and say in the commit why they moved:
+ *
+ *     REWRITE=1 LONG_RUN=1 npx vitest run test/simulation/scenarios.test.ts -t 'with its pinned hash'
+ */
 
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { listedAppsOf } from '../../src/protocol/index.ts';
 import { payloadOnDisk } from '../../src/simulation/checks/values-by-the-rules.ts';
@@ -52,11 +60,32 @@ function played(name: string, seed: number, nodes = sizes[name] ?? nodesDefault)
   return run;
 }
 
+const pinsFile = new URL('pinned-hashes.json', import.meta.url);
+const pinnedDigits = 12;
+
+function pins(): { readonly [scenario: string]: string } {
+  return JSON.parse(readFileSync(pinsFile, 'utf8'));
+}
+
+/** Writes the pins in the order of the scenarios, and drops those of deleted scenarios. */
+function recordPin(scenario: string, hash: string): void {
+  const all = { ...pins(), [scenario]: hash };
+  const ordered = Object.fromEntries(scenarios.map(({ name }) => [name, all[name]]));
+  writeFileSync(pinsFile, `${JSON.stringify(ordered, null, 2)}\n`);
+}
+
 // g[verify transfer.other-link]
 describe('a grove comes through', () => {
-  it.each(library.map(({ name, about }) => ({ name, about })))('$name: $about', ({ name }) => {
-    expect(played(name, 1).violations).toEqual([]);
-  });
+  it.each(library.map(({ name, about }) => ({ name, about })))(
+    '$name, with its pinned hash: $about',
+    ({ name }) => {
+      const { violations, hash } = played(name, 1);
+      expect(violations).toEqual([]);
+      const pin = hash.slice(0, pinnedDigits);
+      if (process.env.REWRITE === '1') recordPin(name, pin);
+      expect(pin, 'the run has changed; the head of this file says how to record it').toBe(pins()[name]);
+    },
+  );
 
   it.each(variations(2, 3, 4))('everything at once, with the seed %i', (seed) => {
     expect(played('everything', seed).violations).toEqual([]);
@@ -79,6 +108,10 @@ describe('a scenario', () => {
       expect(other.hash).not.toBe(one.hash);
     },
   );
+
+  it('has a pinned hash, also if only a long run plays it', () => {
+    expect(Object.keys(pins())).toEqual(scenarios.map(({ name }) => name));
+  });
 
   it('has a unique name and a one-sentence description', () => {
     const names = scenarios.map(({ name }) => name);
