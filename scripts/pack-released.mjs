@@ -3,7 +3,7 @@
  * Packs the daemon and the command line of a release for the tests, which link them with today's: the sources without types
  * and comments, the migrations, package.json, and the units and scripts of the Debian package. They run with today's packages.
  *
- *   node scripts/pack-released.mjs 0.11.0
+ *   node scripts/pack-released.mjs 0.12.0
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

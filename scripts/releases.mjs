@@ -13,6 +13,7 @@ export const commitOfRelease = /** @type {const} */ ({
   '0.9.0': '1d053fa2',
   '0.10.0': 'ff308456',
   '0.11.0': '14efec1f',
+  '0.12.0': 'aa2c9481',
 });
 
 /** @typedef {keyof typeof commitOfRelease} Release */
