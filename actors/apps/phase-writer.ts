@@ -125,10 +125,6 @@ export function phaseActions(needsOf: NeedsOf, arrowsOf = checkedArrows) {
           enqueue.sendTo('worker', { type: 'app.work', params: [] } satisfies AppWork);
       },
     ),
-    logHealthFailure: (
-      { self }: { readonly self: AnyActorRef },
-      details: { readonly app: string; readonly detail: string },
-    ) => needsOf(self.system).log.warn('the health actor of an app failed and is replaced', details),
   };
 }
 
@@ -137,7 +133,8 @@ function checkedArrows(self: AnyActorRef, { row, next }: AppWrite, log: GroveLog
   const [snapshot, events, goal] = [self.getSnapshot(), next?.events ?? [], (next ?? row).phase.is];
   if (snapshot.value !== row.phase.is || phaseAfter(snapshot, events) !== goal) {
     const detail = `no arrow leads from ${snapshot.value} to ${goal} on [${events.map(({ type }) => type)}]`;
-    log.warn('the actor of an app failed and is started again', { app: row.definition.name, detail });
+    // The log omits the message of an app's error. This one names only phases and events.
+    log.warn('a step of an app has no arrow in its chart', { app: row.definition.name, detail });
     throw new Error(detail);
   }
   return events;

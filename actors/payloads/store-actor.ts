@@ -10,10 +10,11 @@ import type {
 } from '../../machines/applier/applier-actors.ts';
 import type { BookSave } from '../../machines/dial/dial-events.ts';
 import type { DepartDone, RejoinEnded, ReopenDue, RevocationReportsSave } from '../../machines/events.ts';
-import { reportsName, sendFrom } from '../../machines/index.ts';
+import { actorFailure, reportsName, sendFrom } from '../../machines/index.ts';
 import { abortReasonText, assert, formatTimestamp, refusedPayloadMs } from '../../src/protocol/index.ts';
 import { repairFollowedValues } from '../apps/followed-values.ts';
 import { callbackActor } from '../inbox.ts';
+import { logFailure } from '../log-failure.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { type CommitNeeds, commitPayload } from './commit.ts';
@@ -151,8 +152,11 @@ export function bookkeeperActor({ ports, log, createUndo }: UndoNeeds & Needs<'c
         (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
       );
       receive((event) => {
-        // An undo has failed. The bookkeeper's replacement starts it again.
-        if ('error' in event) throw event.error;
+        // The bookkeeper's replacement starts a failed undo again. The undo's error is not passed on, because it may quote a secret.
+        if ('error' in event && 'actorId' in event) {
+          logFailure({ system }, actorFailure(String(event.actorId), event.error));
+          throw new Error(`${event.actorId} failed`);
+        }
         whenStoreFails(
           () => {
             if (event.type === 'rejoin.ended') endRejoin(store);

@@ -10,10 +10,9 @@
  */
 import { type AnyMachineSnapshot, setup, transition } from 'xstate';
 import type { AppPhase, PhaseEvent } from '../../src/apps/rules/index.ts';
-import { errorText } from '../../src/protocol/index.ts';
-import { orphansOf } from '../actor-of-node.ts';
 import { expectType } from '../changes.ts';
 import { appDelays } from '../delays.ts';
+import { stopChild, withoutLog } from '../failed-child.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
 import type {
   ActuatorToApp,
@@ -79,7 +78,7 @@ const base = setup({
   actions: {
     storeStep: unprovidedAction<undefined>('storeStep'),
     storeFinding: unprovidedAction<undefined>('storeFinding'),
-    logHealthFailure: unprovidedAction<{ readonly app: string; readonly detail: string }>('logHealthFailure'),
+    logFailure: withoutLog,
   },
   guards: {
     wasThere: ({ context }, phase: AppPhase['is']) => context.resumes === phase,
@@ -131,11 +130,8 @@ export const phaseMachine = base
         if (pace !== 'paused') enqueue.sendTo('health', { type: 'health.pace', pace });
       }),
       // g[impl actuation.isolated]
-      replaceHealthLater: base.enqueueActions(({ context, event, enqueue, self }) => {
-        const detail = errorText(expectType(event, 'xstate.error.actor.health').error);
-        enqueue({ type: 'logHealthFailure', params: { app: context.seed.app, detail } });
-        for (const orphan of orphansOf(self, 'health')) enqueue.sendTo(orphan, { type: 'xstate.stop' });
-        enqueue.stopChild('health');
+      replaceHealthLater: base.enqueueActions(({ context, enqueue, self }) => {
+        stopChild(enqueue, self, 'health', { name: `app.${context.seed.app}.health` });
         enqueue.assign({ isHealthDown: true });
         enqueue.raise({ type: 'health.restart' }, { id: 'healthRestart', delay: 'healthRestart' });
       }),

@@ -2,6 +2,7 @@
 import { and, type DoneActorEvent, type ErrorActorEvent, not, setup, stateIn } from 'xstate';
 import { type DialTarget, errorText, isLost } from '../../src/protocol/index.ts';
 import { toLinksActor, toSupervisor } from '../actor-of-node.ts';
+import { stopChild, withoutLog } from '../failed-child.ts';
 import { interpreter } from '../interpreter.ts';
 import { changing } from '../step.ts';
 import { unprovidedActor } from '../unprovided.ts';
@@ -55,6 +56,7 @@ const base = setup({
     probeAddress: unprovidedActor<DialTarget>('probeAddress'),
     introduction: unprovidedActor<{ readonly address: string }>('introduction'),
   },
+  actions: { logFailure: withoutLog },
   guards: {
     hasSought: ({ context }) => steps.hasSought(context),
     isSuspicion: ({ event }) => event.type === 'revocation.suspected' && event.on,
@@ -88,7 +90,7 @@ const { take, on } = interpreter(base).withEffects<DialEffect>({
     enqueue.spawnChild('dialAttempt', { id, input: { attempt: id, targets } });
   },
   // A finished attempt stays among the children until it is stopped.
-  'stop-dial': (enqueue, { fingerprint }) => enqueue.stopChild(`dial.${fingerprint}`),
+  'stop-dial': (enqueue, { fingerprint }, { self }) => stopChild(enqueue, self, `dial.${fingerprint}`),
   probe: (enqueue, { target }) => enqueue.spawnChild('probeAddress', { id: 'probe', input: target }),
   'stop-probe': (enqueue) => enqueue.stopChild('probe'),
   ask: (enqueue, { address }) =>

@@ -16,6 +16,7 @@ import { expectType, hasChanges } from '../changes.ts';
 import { supervisorDelays } from '../delays.ts';
 import type { BookSave, FromDialLoop } from '../dial/dial-events.ts';
 import type { LinkAccepted } from '../events.ts';
+import { stopChild, withoutLog } from '../failed-child.ts';
 import { interpreter, toNamesake } from '../interpreter.ts';
 import type { LinksNotice } from '../notices.ts';
 import type { CandidateJudged, PeerToLinks } from '../peer/peer-events.ts';
@@ -50,7 +51,7 @@ const base = setup({
     events: {} as LinksEvent,
   },
   actors: { peer: peerMachine },
-  actions: { postLinks: unprovidedAction<LinksNotice>('postLinks') },
+  actions: { postLinks: unprovidedAction<LinksNotice>('postLinks'), logFailure: withoutLog },
   guards: {
     joins: ({ event }) => nodeIn(event).join !== null,
     hasGrove: ({ event }) => nodeIn(event).standing !== null,
@@ -93,7 +94,8 @@ export const { take, on } = interpreter(base).withEffects<Effect>(
       const id = peerName(input.linkId);
       enqueue.spawnChild('peer', { id, systemId: id, input });
     },
-    stop: (enqueue, { id }) => enqueue.stopChild(id),
+    // The wire of a failed peer actor ends with its link, which is closed with an error so that the peer dials again.
+    stop: (enqueue, { id }, { self }) => stopChild(enqueue, self, id, { keepsOrphans: true }),
     'forgive-later': (enqueue, { fingerprint }) =>
       enqueue.raise({ type: 'link.forgiven', fingerprint }, { delay: 'restartForgiven' }),
     // The step's `links.changed` carries the event to the supervisor.

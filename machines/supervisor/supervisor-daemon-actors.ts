@@ -56,7 +56,6 @@ export function pauseDaemonActor(context: SupervisorContext, name: string, throw
     effects: [
       { do: 'stop', id: name },
       { do: 'daemon-timer', name, next: { type: 'replacement.due', delayMs } },
-      { do: 'log-failure', name, error },
     ],
   });
 }

@@ -95,6 +95,8 @@ describe('an actor that fails is replaced', () => {
       expect(links).toHaveLength(index === 1 ? 2 : 1);
       const { children = {} } = node.system.supervisor.system.get(name).getSnapshot();
       failActor(node, name);
+      // g[verify membership.failure-logged]
+      expect(node.failedActors.splice(0), name).toMatchObject([{ actor: name, error: 'Error' }]);
       expect(await leader.set('greeting', name)).toMatchObject({ ok: true });
       grove.advance(15_000);
       const states = verdictsOf(leader.system, leader.clock)?.members.map(({ verdict }) => verdict.state);
@@ -147,6 +149,7 @@ describe('an actor that fails is replaced', () => {
     await leader.set('greeting', 'lost');
     grove.advance(1_000);
     expect([member.seq, member.context.restarts, mistakes]).toEqual([2, 1, 0]);
+    expect(member.failedActors).toMatchObject([{ actor: 'applier', detail: 'a mistake of ours' }]);
     await expectGoesOn(nodes, { restarts: 1 });
   });
 
@@ -168,6 +171,13 @@ describe('an actor that fails is replaced', () => {
       3,
       3,
     ]);
+    expect(leader.failedActors).toEqual([
+      {
+        actor: 'publisher',
+        error: 'Error',
+        stack: expect.arrayContaining([expect.stringContaining('signPayload')]),
+      },
+    ]);
     const started = grove.manual.now();
     expect(await leader.set('greeting', 'next')).toMatchObject({ ok: true });
     expect(grove.manual.now() - started).toBeLessThan(1_000);
@@ -183,6 +193,9 @@ describe('an actor that fails is replaced', () => {
     await leader.set('greeting', 'one');
     grove.advance(1_000);
     expect([mistakes, member.context.restarts]).toEqual([0, 0]);
+    expect(member.failedActors).toMatchObject([
+      { actor: expect.stringMatching(/^peer\./), detail: 'a mistake of ours' },
+    ]);
     const reasons = nodes
       .flatMap((node) => node.eventsOfType('grove.peer-disconnected'))
       .map(({ reason }) => reason);
@@ -338,6 +351,15 @@ describe('a throw after a timer or the callback of a port fails one actor', () =
 });
 
 describe('a node whose actors fail time and again', () => {
+  // g[verify membership.failure-logged]
+  it('names only the class of the publisher’s error when it gives up', async () => {
+    const [leader] = (await grove.formed(1, () => ({ wrapSigner: mistakenSigner }))) as [TestNode];
+    mistakes = 6;
+    for (let count = 0; count < 6; count += 1) await leader.set('greeting', `${count}`);
+    expect(leader.failures).toEqual(['publisher failed again after 5 restarts: Error']);
+    expect(leader.failedActors).toHaveLength(6);
+  });
+
   // g[verify membership.supervision]
   it('gives up, says so once, closes its links and refuses every request with the reason', async () => {
     const [leader, member] = (await grove.formed(2, (number) =>

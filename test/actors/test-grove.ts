@@ -8,6 +8,7 @@ import {
   type NodeSystem,
   type SettledRequest,
 } from '../../actors/index.ts';
+import type { ActorFailure } from '../../machines/index.ts';
 import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import { rolloutOf } from '../../src/daemon/control/rollout.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
@@ -153,7 +154,7 @@ export class TestGrove {
     // A replaced actor often still reaches the expected state, which would hide an arrow that the app's chart lacks.
     const failure = [...this.#nodes]
       .flatMap(({ warnings }) => warnings)
-      .find((text) => text.includes('actor of an app failed'));
+      .find((text) => text.includes('has no arrow'));
     if (failure !== undefined) throw new Error(failure);
   }
 }
@@ -172,6 +173,8 @@ export class TestNode {
   /** Every event since the start. */
   readonly events: StoredEvent[] = [];
   readonly warnings: string[] = [];
+  /** The fields of each warning about a failed actor. */
+  readonly failedActors: ActorFailure[] = [];
   readonly failures: string[] = [];
   /** The ids of settled requests, once for each answer. */
   readonly settled: string[] = [];
@@ -215,7 +218,12 @@ export class TestNode {
       files: options.files ?? {},
       metered: options.metered,
       ...(options.inspect && { inspect: options.inspect }),
-      log: { warn: (message) => this.warnings.push(message) },
+      log: {
+        warn: (message, details) => {
+          this.warnings.push(message);
+          if (message === 'an actor failed') this.failedActors.push(details as ActorFailure);
+        },
+      },
       listensOnLoopback: false,
       strictTimestampWindow: options.strictTimestampWindow ?? false,
       ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),

@@ -28,14 +28,7 @@ export interface Surroundings {
 export const nobody: Surroundings = { planned: [], children: [], gone: [], unanswered: [] };
 
 /** Actions with parameters that no event answers. */
-const silentActions = [
-  'forwardPayload',
-  'keepPause',
-  'logHealthFailure',
-  'logFailure',
-  'spawnDaemonActor',
-  'warnOfToken',
-];
+const silentActions = ['forwardPayload', 'keepPause', 'logFailure', 'spawnDaemonActor', 'warnOfToken'];
 
 type Params = { readonly [name: string]: unknown };
 

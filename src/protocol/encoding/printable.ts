@@ -28,3 +28,8 @@ export function isError(thrown: unknown): thrown is Error {
 export function errorText(error: unknown): string {
   return isError(error) ? error.message : String(error);
 }
+
+/** The class of a thrown error, or the type of any other thrown value. Unlike a message, it quotes no input. */
+export function errorClass(thrown: unknown): string {
+  return isError(thrown) ? thrown.constructor?.name || 'Error' : typeof thrown;
+}

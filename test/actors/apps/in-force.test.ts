@@ -710,9 +710,9 @@ describe('the health of an app', () => {
       throw new TypeError('a mistake');
     });
     grove.advance(1_000);
-    expect([health(), member.warnings.splice(0)]).toEqual([
+    expect([health(), member.failedActors]).toEqual([
       'unchecked',
-      [expect.stringContaining('is replaced')],
+      [{ actor: 'app.web.health', error: 'TypeError', stack: expect.any(Array) }],
     ]);
     grove.advance(5_000);
     expect([health(), machine.ran, member.failures]).toEqual(['healthy', [], []]);

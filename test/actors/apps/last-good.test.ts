@@ -526,9 +526,16 @@ describe('the phase of an app', () => {
   it('is not stored without an arrow: the actor is replaced, and begins in the stored phase', async () => {
     member.store.apps.changeSafety('web', { phase: { is: 'promoted' } });
     await publish('new');
-    expect([state()[0], member.warnings.splice(0)]).toEqual([
+    expect([state()[0], member.warnings.splice(0), member.failedActors]).toEqual([
       'good',
-      [expect.stringContaining('started again')],
+      ['a step of an app has no arrow in its chart', 'an actor failed'],
+      [
+        {
+          actor: 'app.web',
+          error: 'Error',
+          stack: expect.arrayContaining([expect.stringContaining('checkedArrows')]),
+        },
+      ],
     ]);
     grove.advance(10_000);
     expect(state()).toEqual(['new', 'idle']);

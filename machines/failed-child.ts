@@ -1,0 +1,80 @@
+/**
+ * How a machine gets rid of a child that may have failed, and what the log learns of the failure.
+ *
+ * XState keeps a failed child until its parent stops it, so every replacement begins with that stop. The error is logged there, and no
+ * transition can forget it. An error can quote its input, so the message of an actor that holds secrets in plain text is left out.
+ */
+import type { AnyActorRef, AnyEventObject } from 'xstate';
+import { errorClass, errorText, isError, printable } from '../src/protocol/index.ts';
+import { orphansOf } from './actor-of-node.ts';
+
+/** The fields of the log's line about a failed actor. */
+export type ActorFailure = {
+  readonly actor: string;
+  /** The error's class. */
+  readonly error: string;
+  /** The error's message. */
+  readonly detail?: string;
+  readonly stack: readonly string[];
+};
+
+interface Queue {
+  (action: { type: 'logFailure'; params: ActorFailure }): void;
+  sendTo(receiver: AnyActorRef, event: AnyEventObject): void;
+  stopChild(id: string): void;
+}
+
+interface StopOptions {
+  /** The child's name in the log. Default: its id. */
+  readonly name?: string;
+  /** The children of the failed child end in another way. */
+  readonly keepsOrphans?: boolean;
+}
+
+const secretHolders = /^(publisher|paramActuator|diagnoses|probes|(app|undo)\..*)$/;
+const detailCharactersMax = 1_000;
+const framesMax = 10;
+const frame = /^ {4}at .*(:\d+:\d+\)?|\((<anonymous>|native|index \d+)\))$/;
+
+// g[impl membership.supervision] g[impl membership.failure-logged]
+/** Stops the child `id`. If it has failed, logs its error, and stops the children that it has left running. */
+export function stopChild(
+  enqueue: Queue,
+  parent: AnyActorRef,
+  id: string,
+  { name = id, keepsOrphans = false }: StopOptions = {},
+): void {
+  const child = parent.getSnapshot().children?.[id]?.getSnapshot();
+  if (child?.status === 'error') enqueue({ type: 'logFailure', params: actorFailure(name, child.error) });
+  if (!keepsOrphans)
+    for (const orphan of orphansOf(parent, id)) enqueue.sendTo(orphan, { type: 'xstate.stop' });
+  enqueue.stopChild(id);
+}
+
+/** The action `logFailure` of a machine that a program runs outside a node, where there is no log. */
+export function withoutLog(_args: unknown, _failure: ActorFailure): void {}
+
+export function actorFailure(actor: string, thrown: unknown): ActorFailure {
+  // An object that is no error may not even convert to a string.
+  const hasText = isError(thrown) || typeof thrown !== 'object';
+  const mayQuote = hasText && !secretHolders.test(actor);
+  return {
+    actor,
+    error: errorClass(thrown),
+    ...(mayQuote && { detail: printable(String(errorText(thrown)), detailCharactersMax) }),
+    stack: isError(thrown) ? framesOf(thrown) : [],
+  };
+}
+
+/**
+ * A stack begins with the message, whose lines may look like frames, and a library may append the error's cause. So only the frames
+ * directly behind the message count. If the message was changed after the stack was taken, its end is unknown, and none counts.
+ */
+function framesOf(error: Error): readonly string[] {
+  const [stack, message] = [String(error.stack), String(error.message)];
+  const start = stack.indexOf(`${message}\n    at `);
+  if (start === -1) return [];
+  const lines = stack.slice(start + message.length + 1).split('\n', framesMax);
+  const end = lines.findIndex((line) => !frame.test(line));
+  return (end === -1 ? lines : lines.slice(0, end)).map((line) => line.trim());
+}

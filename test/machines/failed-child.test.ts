@@ -1,0 +1,43 @@
+/** What the log learns of an actor's error. */
+import { expect, it } from 'vitest';
+import { actorFailure } from '../../machines/index.ts';
+
+const secret = 'hunter2';
+const likeFrames = `cannot read\n    at ${secret} (/etc/${secret}:1:2)\n${secret}`;
+
+function withAppendedCause(): Error {
+  const error = new Error('wrapped');
+  return Object.assign(error, { stack: `${error.stack}\nCaused by: ${new Error(likeFrames).stack}` });
+}
+
+// g[verify membership.failure-logged]
+it.each([
+  ['a message', new TypeError(secret), 'TypeError'],
+  ['lines of a message that look like frames', new Error(likeFrames), 'Error'],
+  ['a cause', new RangeError('', { cause: new Error(secret) }), 'RangeError'],
+  ['a cause that was appended to the stack', withAppendedCause(), 'Error'],
+  ['a name', Object.assign(new SyntaxError('x'), { name: secret }), 'SyntaxError'],
+])(
+  'keeps the class and the frames of the publisher’s error, without a secret in %s',
+  (_where, thrown, error) => {
+    const failure = actorFailure('publisher', thrown);
+    expect(failure).toMatchObject({ error, stack: { 0: expect.stringContaining('failed-child.test.ts') } });
+    expect(JSON.stringify(failure)).not.toContain(secret);
+  },
+);
+
+it('keeps no frames if the message no longer shows where they begin', () => {
+  const thrown = new Error(likeFrames);
+  expect(thrown.stack).toContain(secret);
+  thrown.message = 'replaced';
+  expect(actorFailure('publisher', thrown)).toEqual({ actor: 'publisher', error: 'Error', stack: [] });
+});
+
+it.each(['paramActuator', 'app.web', 'app.web.health', 'undo.web', 'diagnoses', 'probes'])(
+  'keeps only the type of a string that %s has thrown',
+  (actor) => expect(actorFailure(actor, secret)).toEqual({ actor, error: 'string', stack: [] }),
+);
+
+it('describes a thrown object that has no text', () => {
+  expect(actorFailure('tree', Object.create(null))).toEqual({ actor: 'tree', error: 'object', stack: [] });
+});
