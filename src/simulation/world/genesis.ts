@@ -45,11 +45,7 @@ export function foundGrove(
   const template = templateStores(payloadOf(inside, groveId, fillerBytes), inside[0], shared);
   const stores = founders.map((_, number) => {
     const image = number >= options.members ? undefined : number === 0 ? template.leader : template.follower;
-    return openStore({
-      directory: ':memory:',
-      payloadCells: shared.cells,
-      ...(image === undefined ? {} : { image }),
-    });
+    return openStore({ directory: ':memory:', payloadCells: shared.cells, image: image ?? emptyDatabase() });
   });
   for (const [number, store] of stores.slice(0, options.members).entries()) {
     const { inviter } = options;
