@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { summarise } from './statistics.mjs';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
@@ -28,6 +29,7 @@ export function writeResults(path, sections) {
 
 /**
  * Replaces the sections of the same bench and of its parts, and keeps all others. A bench that failed or was left out has no data, and replaces nothing.
+ * The record is committed, so it has only the spread of each series. The samples stay in the run's own results.
  *
  * @param {string} path
  * @param {Section} section
@@ -36,11 +38,31 @@ export function recordResult(path, section) {
   if (section.data === null) return;
   const file = `${path}.json`;
   const recorded = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')).sections : [];
-  const byName = new Map([...recorded, section].map((each) => [each.name, each]));
+  const summarised = { ...section, data: withoutSamples(section.data) };
+  const byName = new Map([...recorded, summarised].map((each) => [each.name, each]));
   writeResults(
     path,
     [...byName.values()].filter(({ name }) => !name.startsWith(`${section.name} --`)),
   );
+}
+
+/** A list of two numbers is a pair of figures, such as the cost on the leader and on a site. */
+const samplesMin = 3;
+
+/**
+ * Replaces each series of samples by its spread. A sample is null if its event never came, and is counted as `missing`.
+ *
+ * @param {unknown} data
+ * @returns {unknown}
+ */
+function withoutSamples(data) {
+  if (typeof data !== 'object' || data === null) return data;
+  if (!Array.isArray(data))
+    return Object.fromEntries(Object.entries(data).map(([name, part]) => [name, withoutSamples(part)]));
+  const samples = data.filter((item) => typeof item === 'number');
+  const missing = data.filter((item) => item === null).length;
+  if (data.length < samplesMin || samples.length + missing < data.length) return data.map(withoutSamples);
+  return { ...(samples.length > 0 && summarise(samples)), ...(missing > 0 && { missing }) };
 }
 
 /** The path of the checkout differs from machine to machine. */

@@ -85,7 +85,9 @@ async function withPair({ system, carrier }, line, settings, measure) {
 async function measureLine(call, _, settings) {
   const joins = [];
   for (let count = 0; count < settings.joins; count += 1) joins.push(await call('joinAnew'));
-  return { joins, ...(await call('watch')) };
+  const joinMs = joins.map(({ tookMs }) => tookMs);
+  const failedJoins = joins.reduce((sum, { failed }) => sum + failed, 0);
+  return { joinMs, failedJoins, ...(await call('watch')) };
 }
 
 async function measureCatchUp(call, namespace) {
@@ -110,8 +112,8 @@ function lineTable({ name, line, pairs }, settings) {
       nameOf(pair),
       times(pair.smallMs),
       times(pair.largeMs),
-      times(pair.joins.map(({ tookMs }) => tookMs)),
-      pair.joins.reduce((sum, { failed }) => sum + failed, 0),
+      times(pair.joinMs),
+      pair.failedJoins,
       pair.drops.length,
     ]);
   const heading = `${name}: ${line.kbits} kbit/s, ${2 * line.delayMs} ms, ${line.lossPercent} % loss`;

@@ -16,13 +16,17 @@ const machine = {
   temporaryFiles: { fileSystem: 'ext', flushMs: 1 },
 };
 
-it('replaces only the sections of the recorded bench and its parts, and none for a bench that failed', () => {
+function emptyRecord() {
   const directory = mkdtempSync(join(tmpdir(), 'grove-results-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const path = join(directory, 'latest');
   const record = (name: string, revision: string, data: unknown = {}) =>
     recordResult(path, { name, title: name, machine: { ...machine, revision }, tables: [], notes: [], data });
+  return { path, record };
+}
 
+it('replaces only the sections of the recorded bench and its parts, and none for a bench that failed', () => {
+  const { path, record } = emptyRecord();
   record('files', 'first');
   record('node', 'first');
   record('files --part loopback', 'first');
@@ -33,4 +37,14 @@ it('replaces only the sections of the recorded bench and its parts, and none for
     'files` at revision second',
     'node` at revision first',
   ]);
+});
+
+it('records the spread of a series in place of its samples, and keeps pairs and rows', () => {
+  const { path, record } = emptyRecord();
+  record('lines', 'first', { rows: [{ name: 'edge', smallMs: [6, 1, null, 2], cost: [7, 8] }] });
+
+  const smallMs = { count: 3, median: 2, p99: 6, min: 1, max: 6, mean: 3, missing: 1 };
+  expect(JSON.parse(readFileSync(`${path}.json`, 'utf8')).sections[0].data).toEqual({
+    rows: [{ name: 'edge', smallMs, cost: [7, 8] }],
+  });
 });
