@@ -4,39 +4,19 @@
  */
 import type { TimedPhase } from '../../machines/apps/app-events.ts';
 import {
-  type AppConfirm,
   type AppDefinition,
   type AppFacts,
-  type AppFailure,
   type AppHold,
-  confirmSlackMsDefault,
   isFirstRollback,
   isOnProbation,
   isRollingBack,
-  probationPauseMs,
   restMs,
   spreadShareMs,
 } from '../../src/apps/rules/index.ts';
 import { parseTimestamp } from '../../src/protocol/index.ts';
 import type { NodePorts } from '../grove-ports.ts';
+import { beginProbation, type ProbationNotes } from './probation-notes.ts';
 import { Slots } from './slots.ts';
-
-/** Times are monotonic milliseconds. */
-export interface ProbationNotes {
-  readonly endsMs: number;
-  passingSinceMs: number | null;
-  /** The failure of the last probe that failed. */
-  failure: AppFailure | null;
-  probes: number;
-  /** After a failed first probe: when the second regular probe is due. Extra probes run until then. */
-  startingUntilMs?: number;
-  /** The probes pass, and `within` ends before the next probe is overdue. Never set for a written `for`, which has to be met in full. */
-  passesAtEnd?: boolean;
-  /** The start of the app's unit that the first passing health check saw. */
-  invocation?: string | undefined;
-  /** Only extra probes have seen that start. */
-  isInvocationEarly?: boolean;
-}
 
 /** The clocks of an app. Its state is in the store. */
 export interface AppNotes {
@@ -179,50 +159,6 @@ export class ChangePace {
     const atMs = last === undefined ? null : parseTimestamp(last.finishedAt ?? last.startedAt);
     return atMs === null ? Number.POSITIVE_INFINITY : Math.max(0, clock.now() - atMs);
   }
-}
-
-function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number): ProbationNotes {
-  const withinMs = confirm?.within_ms ?? confirmSlackMsDefault;
-  return {
-    endsMs: nowMs + withinMs + extraProbationMs(withinMs, tries),
-    passingSinceMs: null,
-    failure: null,
-    probes: 0,
-  };
-}
-
-const startingPauseMs = 250;
-
-// g[impl change.probation]
-/** Records a probe's result. Returns the pause before the next probe, or null once the probes have passed for `confirm.for_ms`. */
-export function noteProbe(
-  probation: ProbationNotes,
-  confirm: AppConfirm | null,
-  failure: AppFailure | null,
-  nowMs: number,
-): number | null {
-  if (failure !== null) probation.failure = failure;
-  else if (probation.failure?.step === 'link')
-    probation.failure = { ...probation.failure, isTransient: true };
-  probation.passingSinceMs = failure === null ? (probation.passingSinceMs ?? nowMs) : null;
-  const leftMs = (probation.passingSinceMs ?? Number.POSITIVE_INFINITY) + (confirm?.for_ms ?? 0) - nowMs;
-  const regularMs = probationPauseMs(confirm ?? { within_ms: 0 });
-  // The first probe follows the restart at once, and most services answer a moment later. The regular probes keep their times, so
-  // a slow service does not lose its last chance.
-  probation.probes += 1;
-  if (probation.probes === 1 && failure !== null) probation.startingUntilMs = nowMs + regularMs;
-  const startingMs = (probation.startingUntilMs ?? nowMs) - nowMs;
-  if (failure !== null && startingMs > 0)
-    return Math.ceil(failure.step === 'link' ? startingMs : Math.min(startingMs, startingPauseMs));
-  return leftMs > 0 ? Math.ceil(Math.min(leftMs, regularMs)) : null;
-}
-
-const extraProbationMsMax = 15 * 60_000;
-
-// g[impl change.repair]
-/** Each further try of a repair or an undo doubles its probation. Otherwise a service that recovers slowly would be restarted for ever. */
-function extraProbationMs(withinMs: number, attempts: number): number {
-  return Math.min(extraProbationMsMax, withinMs * (2 ** Math.max(0, attempts - 1) - 1));
 }
 
 /** The wall clock may be set meanwhile, so a long hold is looked at again after this time. */

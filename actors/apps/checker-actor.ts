@@ -1,6 +1,7 @@
 /**
  * The checker of an app's health actor: the only code that runs the app's probes, and the only writer of its record. It has no
  * timer, because `machines/apps/health-machine.ts` says when. The record lives in memory, so a full disk cannot hide a failing service.
+ * The checker runs the probes of a probation too, and `probation-notes.ts` says what their results mean.
  */
 import type { AnyActorRef } from 'xstate';
 import type { AppHappened, CheckerToHealth, ToChecker } from '../../machines/apps/app-events.ts';
@@ -36,7 +37,6 @@ import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest, runsTried } from '../trial/own-trial.ts';
 import { stampOf } from './app-values.ts';
-import { noteProbe, type ProbationNotes } from './change-pace.ts';
 import {
   type CheckedState,
   checkedConfirm,
@@ -46,6 +46,7 @@ import {
   noteChecks,
   sharesUnit,
 } from './health-check.ts';
+import { noteProbe, noteUnitStart, type ProbationNotes } from './probation-notes.ts';
 import type { ServiceLogs } from './service-logs.ts';
 import { Slots } from './slots.ts';
 
@@ -60,8 +61,6 @@ export type HealthNeeds = Needs<
 
 /** Limit on concurrent health checks: after a start, the checks of all apps are due together. */
 const checksAtOnceMax = 8;
-/** A probe is overdue after twice the time of the slowest one that has passed, plus this time. */
-const probeSlackMs = 1_000;
 
 export function checkerActor(needs: HealthNeeds) {
   const shared = { slots: new Slots(checksAtOnceMax), checksCount: 0 };
@@ -285,20 +284,15 @@ export class Checker {
     const probed = (failure: AppFailure | null) => this.#probed(probation, row, failure);
     // An undo needs no working link: the link that is down may have another cause than the undone change.
     const link = confirm?.link === true && row.phase.is === 'probation' ? row.phase.change.link : null;
-    const isExtra = ports.clock.monotonicMs() < (probation.startingUntilMs ?? 0);
+    const begunMs = ports.clock.monotonicMs();
+    const isUnitShared = () => sharesUnit(row, ports.store.apps.apps());
     const ended = (outcome: ChangeOutcome) => {
       const { failure, exitCode, invocation } = outcome;
       noteChecks(this.#needs, app, outcome);
       this.#failedProbe = failedCheckOf(outcome) ?? this.#failedProbe;
-      probation.invocation ??= invocation;
       if (failure !== null)
         return probed({ step: 'confirm', message: `the health check failed: ${failure.message}`, exitCode });
-      const { isInvocationEarly } = probation;
-      probation.isInvocationEarly = isExtra;
-      if (invocation !== undefined && invocation !== probation.invocation) {
-        // g[impl change.restarted]
-        // A unit may restart while it starts, or for the change of another app. Then `for` only begins again.
-        if (isInvocationEarly || sharesUnit(row, ports.store.apps.apps())) probation.invocation = invocation;
+      if (invocation !== undefined && noteUnitStart(probation, invocation, { begunMs, isUnitShared })) {
         const message = `the health check failed: ${state.definition.restart?.unit} restarted during the probation`;
         return probed({ step: 'confirm', message, exitCode: null });
       }
@@ -314,13 +308,8 @@ export class Checker {
 
   #probed(probation: ProbationNotes, row: AppRow, failure: AppFailure | null): void {
     const nowMs = this.#needs.ports.clock.monotonicMs();
-    const [written, impliedMs] = [checkedConfirm(row), impliedForMs(row)];
-    const confirm = written && { ...written, for_ms: written.for_ms || impliedMs };
-    const pauseMs = noteProbe(probation, confirm, failure, nowMs);
-    // g[impl change.stale-code]
-    // An early answer of the old code must not confirm new code that hangs until the end.
-    const overdueMs = nowMs + (pauseMs ?? 0) + 2 * this.#slowestMs + probeSlackMs;
-    probation.passesAtEnd = impliedMs > 0 && failure === null && overdueMs >= probation.endsMs;
+    const implied = { forMs: impliedForMs(row), slowestMs: this.#slowestMs };
+    const pauseMs = noteProbe(probation, checkedConfirm(row), failure, nowMs, implied);
     if (pauseMs === null) this.#notePassed();
     this.#own.tell(pauseMs === null ? { type: 'probes.passed' } : { type: 'probe.ended', pauseMs });
   }

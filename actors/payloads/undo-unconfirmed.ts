@@ -41,10 +41,11 @@ import {
 import type { ChangeHandler, ChangeOutcome, CompleteStore, RunningTask } from '../../src/ports/index.ts';
 import type { RecordedApp, UnconfirmedChange } from '../../src/ports/store-care.ts';
 import type { CreateUndo, UndoActors } from '../apps/app-resources.ts';
-import { ChangePace, noteProbe } from '../apps/change-pace.ts';
+import { ChangePace } from '../apps/change-pace.ts';
 import { filesOfOthers } from '../apps/file-owners.ts';
 import { lateFailure } from '../apps/health-check.ts';
 import { storeApp } from '../apps/phase-writer.ts';
+import { noteProbe } from '../apps/probation-notes.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';

@@ -4,7 +4,8 @@ import type { AppDefinition } from '../apps/rules/index.ts';
 import { type AppCourse, courseOfTimedPhase } from './app-course.ts';
 import { type AppSafety, phaseOfSafety } from './app-trial.ts';
 
-export { holdLeftMs, type ProbationNotes } from '../../actors/apps/change-pace.ts';
+export { holdLeftMs } from '../../actors/apps/change-pace.ts';
+export type { ProbationNotes } from '../../actors/apps/probation-notes.ts';
 
 /** @deprecated Notes of 0.2.0 that nothing reads or sets any more. */
 interface FormerNotes {

@@ -1,4 +1,10 @@
-/** A program may take a flag from its environment, where it is a text. To JavaScript, the text `'false'` is true. */
+/**
+ * Reads the text `'false'` in a flag of a command as "off".
+ *
+ * A JavaScript program may write `{ replace: process.env.REPLACE }`. The flag then holds a text, and `'false'` is truthy, so the node
+ * would replace a live member. Not every `'false'` can be converted, because that is also a valid value of a param. So this file lists
+ * the names of all flags, and converts only those. The list is typed by the commands, and the compiler asks for the row of a new flag.
+ */
 import type { AppAsk } from '../../apps/rules/app-types.ts';
 import type { GroveCommand } from '../../operator/index.ts';
 
@@ -11,29 +17,43 @@ type FlagsIn<Part> = Part extends readonly (infer Item)[]
       }[keyof Part]
     : never;
 
-/** How each flag is switched off: one of the type `true` by its absence. The compiler asks for the row of a new flag. */
+/** The value that switches each flag off. A flag of the type `true` has no `false`, and is left out instead. */
 const switchedOff: Record<FlagsIn<GroveCommand | Extract<AppAsk, { what: 'hold' }>>, false | undefined> = {
-  ...{ force: false, acceptRollback: false, instead: false, keepsLeader: false, repeats: false },
-  ...{ replace: false, isNumbered: false, keepsReaders: false, add: false, althoughRemoved: false },
-  ...{ promotes: false, lastGood: false },
-  ...{ isRollback: undefined, restart: undefined, isNewer: undefined, leader_dials: undefined },
+  acceptRollback: false,
+  add: false,
+  althoughRemoved: false,
+  force: false,
+  instead: false,
+  isNumbered: false,
+  keepsLeader: false,
+  keepsReaders: false,
+  lastGood: false,
+  promotes: false,
+  repeats: false,
+  replace: false,
+  isNewer: undefined,
+  isRollback: undefined,
+  leader_dials: undefined,
+  restart: undefined,
 };
 
 /** The deepest flag is `command.change.newcomers[0].isNumbered`. */
 const depthMax = 4;
 
 // i[impl library.flags]
-/** The command with each flag switched off that has the text `'false'`. Only the parts that change are copied. */
+/** Returns the command with its flags read. The caller's objects stay unchanged, and a part without such a flag is not copied. */
 export function readFlags<Given>(given: Given, depth = depthMax): Given {
   if (typeof given !== 'object' || given === null || depth === 0) return given;
-  let read = given;
-  for (const [name, value] of Object.entries(given)) {
+  const changes = Object.entries(given).flatMap(([name, value]) => {
     const isOff = value === 'false' && Object.hasOwn(switchedOff, name);
-    const meant: unknown = isOff ? Reflect.get(switchedOff, name) : readFlags(value, depth - 1);
-    if (Object.is(meant, value)) continue;
-    if (read === given) read = Object.assign(Array.isArray(given) ? [] : {}, given);
-    if (meant === undefined) Reflect.deleteProperty(read, name);
-    else Reflect.set(read, name, meant);
+    const read: unknown = isOff ? Reflect.get(switchedOff, name) : readFlags(value, depth - 1);
+    return Object.is(read, value) ? [] : [{ name, read }];
+  });
+  if (changes.length === 0) return given;
+  const copy = Object.assign(Array.isArray(given) ? [] : {}, given);
+  for (const { name, read } of changes) {
+    if (read === undefined) Reflect.deleteProperty(copy, name);
+    else Reflect.set(copy, name, read);
   }
-  return read;
+  return copy;
 }
