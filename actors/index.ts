@@ -1,4 +1,4 @@
-/** Exports of the actors: the actor system of a node and its options. */
+/** The actors that read and write through ports, and the actor system that puts a node together from them. */
 
 export { failureOf } from '../machines/index.ts';
 export { reportedApps } from './apps/app-summary.ts';

@@ -1,4 +1,4 @@
-/** Exports of local apps: running commands, rendering files, signals, restarts and secrets. */
+/** Runs local apps: their commands, rendered files, signals, restarts and secrets. */
 export { type Failed, failed } from './action-failure.ts';
 export { createAppActions } from './app-actions.ts';
 export {

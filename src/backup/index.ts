@@ -1,4 +1,4 @@
-/** Exports of backup and restore. */
+/** Backs a node up into one file, and restores it. */
 export { type BackedUp, type BackUpOptions, backUp } from './back-up.ts';
 export { BackupError, type BackupFailure } from './backup-error.ts';
 export { examineNode } from './examine-node.ts';

@@ -1,4 +1,4 @@
-/** What `import … from 'grove-node'` gives: one node inside another program. */
+/** Starts one node. A program gets this with `import … from 'grove-node'`. */
 
 export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
 export type { GroveCommand, GroveStatus, NodeControl, ParamStatus } from '../operator/control.ts';

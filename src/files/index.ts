@@ -1,4 +1,4 @@
-/** Exports of the functions for files and directories. */
+/** Writes files so that they are whole or absent after a crash, and reads files that people have written. */
 
 export { bytesOf, type Content, contentOf, withFileContent } from './content.ts';
 export { makeDirectory } from './directory.ts';

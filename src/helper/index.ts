@@ -1,4 +1,4 @@
-/** Exports of system apps: for the node, which calls the helper or needs none, and for the command line of root. */
+/** Verifies system apps and signed apps, and runs them as root. The node calls this helper, unless it is root itself. */
 
 export { addAppSigners } from './add-signers.ts';
 export { type Answer, type Call, type Hear, type Perform, performOn, portOf, problemOf } from './calls.ts';

@@ -1,4 +1,4 @@
-/** Exports of the inspector's server for the daemon and the command line. */
+/** Serves the inspector's page, from a node or from the command line. */
 export { reportMachines } from './debug-report.ts';
 export { checkDoor } from './door.ts';
 export { watchTimers } from './feed/armed-timers.ts';

@@ -1,4 +1,4 @@
-/** Exports of the operator interface: its server for the daemon, and its client for all other programs. */
+/** The operator interface: its server for the daemon, and its client for all other programs. */
 export { operatorAlpn } from './alpn.ts';
 export type * from './app-control.ts';
 export {

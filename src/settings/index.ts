@@ -1,4 +1,4 @@
-/** Exports of the params file. */
+/** Reads the params file in its three forms, and makes a request of it. */
 
 export { choicesProblem, isChosen, type SecretChoices } from './choose-secrets.ts';
 export { changeWarnings, type ShownChange, withoutSecretLooks } from './discreet-changes.ts';

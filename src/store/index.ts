@@ -1,4 +1,4 @@
-/** Exports of the store: the SQLite implementation of the store port, and the lock on a data directory. */
+/** Keeps a node's state in SQLite, and locks its data directory. */
 
 export { blocksDirectoryName, openBlockFiles } from './block-files.ts';
 export { findDamage, loadStore, withDatabaseCopy } from './copy-database.ts';

@@ -1,4 +1,4 @@
-/** Exports of the functions for text from people. They use no module of Node, so that the page can import them. */
+/** Reads text as people type, paste and save it. No module of Node is used, so that the page can import this folder. */
 
 export { readByteSize } from './byte-sizes.ts';
 export {

@@ -1,4 +1,4 @@
-/** Exports of the reader for YAML and JSON files. */
+/** Reads YAML and JSON files, and names the line and the column of each mistake. */
 export { describeProblems, type FileProblem, withoutQuote } from './file-problem.ts';
 export { shownPath, YamlValues } from './values.ts';
 export { isEmpty, offset, problemsMax, textOf, YamlFile } from './yaml-file.ts';
