@@ -337,18 +337,9 @@ function nameProblems(
     // The empty default is how a definition says that a name needs no value.
     if (default_value === '' && slip === null) return [];
     const effect = default_value === null ? withoutValue(param) : `${own} gets its default`;
-    const text = `${own} follows ${name}, which no level has${nearestText(name, unfollowed, slip)}, so ${effect}`;
+    const text = `${own} follows ${name}, which is set nowhere${slip === null ? '' : ` (${slip})`}, so ${effect}`;
     return [{ code: 'unknown-name', name, text, isHarmless: default_value !== null && slip === null }];
   });
-}
-
-function nearestText(name: string, known: readonly string[], slip: string | null): string {
-  if (slip !== null) return ` (${slip})`;
-  const [nearest] = known
-    .map((other) => ({ other, edits: editDistance(name.toLowerCase(), other.toLowerCase()) }))
-    .filter(({ other, edits }) => 2 * edits <= Math.max(name.length, other.length))
-    .sort((left, right) => left.edits - right.edits);
-  return nearest === undefined ? '' : ` (the nearest name is ${nearest.other})`;
 }
 
 function groupBy(members: readonly Member[], keyOf: (member: Member) => string): readonly Members[] {

@@ -1,5 +1,6 @@
 /** Prints how a trial stands. */
 
+import { withoutRepeats } from '../protocol/index.ts';
 import { naturalOrder } from '../text/index.ts';
 import type { Shown, TrialAnswer } from './answer-types.ts';
 import { furtherOutputs, showFailure } from './failure-lines.ts';
@@ -16,19 +17,21 @@ type Failures = NonNullable<TrialAnswer['failures']>;
 export function showTrial(output: Output, trial: ShownTrial): void {
   const { state, text, next, note, outputs = [] } = trial;
   // A terminal gets each failure as a block, in place of the reason in the sentence.
-  const failures = output.style.terminal ? (trial.failures ?? []) : [];
+  const { terminal } = output.style;
+  const failures = terminal ? (trial.failures ?? []) : [];
   const headline = failures.length === 0 ? text : `The trial was aborted.${note ? ` ${note}` : ''}`;
   output.line(output.style[emphasisOf(state)](safe(headline, sentenceCharactersMax)));
   if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
   for (const failure of failures) showFailure(output, failure);
-  const further = failures.length === 0 ? outputs : furtherOutputs(outputs, failures);
+  const further = terminal ? furtherOutputs(outputs, failures) : outputs;
   const unshown = output.defersFailures && trial.failures ? [] : further;
   for (const { label, app, output: printed } of unshown) {
     output.line(`  ${safe(app)} on ${safe(label)}:`);
-    for (const line of terminalText(printed.trim()).split('\n')) output.line(`    | ${line}`);
+    const lines = terminal ? withoutRepeats(printed.trim(), '') : printed.trim();
+    for (const line of terminalText(lines).split('\n')) output.line(`    | ${line}`);
   }
   showWaves(output, trial);
-  showMembers(output, trial, failures);
+  showMembers(output, trial, failures, terminal && ['aborted', 'paused'].includes(state) ? headline : '');
 }
 
 function emphasisOf(state: string): 'bad' | 'good' | 'strong' {
@@ -45,15 +48,20 @@ function showWaves(output: Output, { waves = [] }: ShownTrial): void {
   if (rows.length > 0) output.line(table(output.style, ['WAVE', 'STATE', 'MEMBERS IN ALL'], rows));
 }
 
-function showMembers(output: Output, { members }: ShownTrial, shownFailures: Failures): void {
+/** A row does not repeat a failure, or the reason that `headline` gives. */
+function showMembers(
+  output: Output,
+  { members }: ShownTrial,
+  shownFailures: Failures,
+  headline: string,
+): void {
   const explained = new Set(shownFailures.flatMap((failure) => failure.members.map(({ label }) => label)));
   const reference = output.defersFailures ? 'see below' : 'see above';
   const rows = members
     .toSorted((left, right) => naturalOrder(left.label, right.label))
-    .map(({ label, state, text, has_tried_values }) => [
-      label,
-      state,
-      state === 'failed' && !has_tried_values && explained.has(label) ? reference : text,
-    ]);
+    .map(({ label, state, text, has_tried_values }) => {
+      if (state === 'failed' && !has_tried_values && explained.has(label)) return [label, state, reference];
+      return [label, state, headline.includes(text) ? 'see above' : text];
+    });
   if (rows.length > 0) output.line(memberTable(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
 }

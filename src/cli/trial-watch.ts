@@ -74,7 +74,7 @@ export async function awaitTrial(
       await pause(pollPauseMs(now - began, deadline - now), context.io.signal);
     }
   } finally {
-    context.output.progress?.('');
+    progress.end(seen?.trial.reason ?? '');
   }
 }
 
@@ -133,11 +133,11 @@ function failureOf({ id, state, reason, text, members }: TrialAnswer, output: Ou
     : new CtlError(exitCodes.unfollowed, 'trial_paused', message, { details });
 }
 
-/** A log gets one line for each step. A terminal has one line that changes in place, and keeps only the setbacks. */
+/** A log gets one line for each step. A terminal has one line that changes in place, and gets the setbacks at the end. */
 class Progress {
   readonly #output: Output;
   #shown = { step: '', text: '', at: 0 };
-  #setbacksShown = 0;
+  readonly #setbacks = new Set<string>();
 
   constructor(output: Output) {
     this.#output = output;
@@ -148,9 +148,7 @@ class Progress {
     const { state, members, text, setbacks = [] } = trial;
     const fetching = stillFetching(members).sentence;
     if (progress !== undefined) {
-      for (const setback of setbacks.slice(this.#setbacksShown))
-        note(`the bake time began again because ${safe(setback, sentenceCharactersMax)}`);
-      this.#setbacksShown = setbacks.length;
+      for (const setback of setbacks) this.#setbacks.add(setback);
       progress(progressText(trial) + (fetching && `.${fetching}`));
       return;
     }
@@ -163,9 +161,17 @@ class Progress {
       this.#shown = { step, text: line, at: performance.now() };
     }
   }
+
+  /** `reason` is shown next, and names the setbacks that have aborted the trial. */
+  end(reason: string): void {
+    this.#output.progress?.('');
+    for (const setback of this.#setbacks)
+      if (!reason.includes(setback))
+        this.#output.note(`the bake time began again because ${safe(setback, sentenceCharactersMax)}`);
+  }
 }
 
-function progressText({ id, members, waves = [], bake_left_secs: left }: TrialAnswer): string {
+function progressText({ id, members, waves = [], setbacks = [], bake_left_secs: left }: TrialAnswer): string {
   const wave = waves.findIndex(({ state }) => state === 'current') + 1;
   const awaited = members.flatMap(({ label, state }) =>
     ['waiting', 'silent'].includes(state) ? [label] : [],
@@ -175,5 +181,6 @@ function progressText({ id, members, waves = [], bake_left_secs: left }: TrialAn
     ...(wave === 0 ? [] : [`wave ${wave} of ${waves.length}`]),
     ...(left === null ? [] : [`baking: ${duration(Math.ceil(left))} left`]),
     ...(awaited.length === 0 ? [] : [`waiting for ${labelList(awaited, progressLabelsMax)}`]),
+    ...setbacks.slice(-1).map((setback) => `began again because ${safe(setback)}`),
   ].join(', ');
 }

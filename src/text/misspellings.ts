@@ -84,6 +84,7 @@ export function oneEditAway(name: string): readonly string[] {
   }).flat();
 }
 
+/** The leader sends the nearest name however far it is, so only a likely slip is named here. */
 export function unfollowedText({
   name,
   nearest,
@@ -91,6 +92,7 @@ export function unfollowedText({
   readonly name: string;
   readonly nearest: string | null;
 }): string {
-  const hint = nearest === null ? '' : `; the nearest name that apps follow is ${nearest}`;
+  const isSlip = nearest !== null && didYouMeanInstead(name, [nearest]) !== null;
+  const hint = isSlip ? `; the nearest name that apps follow is ${nearest}` : '';
   return `${name} is a new param, and no app is known to follow it${hint}`;
 }

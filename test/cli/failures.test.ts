@@ -89,6 +89,47 @@ it('the failure of a trial outlasts its abort, and the history has one entry for
     expect(text.match(/^version/gm)).toHaveLength(5);
 });
 
+// i[verify ctl.failures]
+it("a terminal shows a program's repeated error once, and a pipe keeps the output", async () => {
+  await install(shops[0], { tell_leader: true });
+  shops[0].hooks.manner = ({ environment: { OPERATION, PARAM_VALUE } }) =>
+    OPERATION === 'confirm' && PARAM_VALUE === 'bad' ? { exitCode: 1, output: 'no table\n'.repeat(3) } : {};
+  await run('set release bad --try-on shop-1 --bake 1s');
+  expect((await run('trial --wait')).match(/no table/g)).toHaveLength(1);
+  expect((await run('trial')).match(/no table/g)).toHaveLength(1);
+  expect((await run('trial', false)).match(/no table/g)).toHaveLength(3);
+});
+
+// i[verify ctl.failures]
+it('a terminal shows the reason of a paused trial once', async () => {
+  await shops[0].crash();
+  await run('set release 2 --try-on shop-1 --bake 1s --force');
+  node.grove.advance(3_600_000);
+  const [, reason = ''] = /is paused: shop-1 (.*)\./.exec(await run('trial', false)) ?? [];
+  expect((await run('trial --wait')).split(reason)).toHaveLength(2);
+});
+
+// i[verify ctl.failures]
+it.each([
+  ['passes', 2],
+  ['is aborted for them', 100],
+])('a terminal shows the setbacks of a trial once when it %s', async (_, failuresMax) => {
+  const [shop] = shops;
+  await install(shop, { confirm: { command: ['check'], for: '1s', within: '3s', every: '10s' } });
+  await run('set release 2 --try-on shop-1 --bake 2m');
+  let checks = 0;
+  shop.hooks.manner = () => {
+    checks += 1;
+    return { exitCode: Number(checks % 5 === 0 && checks <= 5 * failuresMax) };
+  };
+  const { stdout, stderr } = await ctl(['--data-dir', node.directory, 'trial', '--wait'], {
+    terminal: true,
+    onStderr: () => node.grove.advance(20_000),
+  });
+  const kept = stderr.replaceAll(/\r[^\r\n]*(?=\r)/g, '');
+  expect((stdout + kept).match(/a health check failed on shop-1/g), stdout + kept).toHaveLength(1);
+});
+
 // g[verify report.service-log]
 it.each([
   ['in its probation', 0, {}, 10, true],

@@ -64,8 +64,22 @@ describe('taking over', () => {
     expect(refused.exitCode).toBe(1);
     expect(refused.stdout).toMatch(/node-3 leads and is not linked .* 2026-05-07T12:0/);
     expect(node.control.status()).toMatchObject({ role: 'follower' });
-    await onTerminal({ stdin: 'yes\n' }, 'grove', 'take-over');
+    const { stdout } = await onTerminal({ stdin: 'yes\n' }, 'grove', 'take-over');
     expect(node.control.status()).toMatchObject({ role: 'leader' });
+    expect(stdout).toContain('seedling-ctl revoke node-3,');
+    expect(await run('revoke', 'node-3')).toMatchObject({ exitCode: 0 });
+  });
+
+  // i[verify ctl.take-over]
+  it.each([true, false])('a recovery abridges long values only on a terminal (%s)', async (terminal) => {
+    const key = join(node.directory, 'grove.key');
+    await run('grove', 'recovery-key', 'create', key);
+    await run('set', 'certificate', 'first line\nsecond line\n');
+    const { stdout } = await onTerminal({ terminal }, 'take-over', '--yes', '--recovery-key', key);
+    const shown = ['(2 lines', 'payload --seq VERSION', 'second line'].map((text) => stdout.includes(text));
+    expect(shown).toEqual([terminal, terminal, !terminal]);
+    const [, seq = ''] = /from version (\d+)\n/.exec(stdout) ?? [];
+    expect((await run('payload', '--seq', seq)).stdout).toContain('second line');
   });
 });
 

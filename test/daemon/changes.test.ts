@@ -86,14 +86,14 @@ describe('the --wait of a change', () => {
   });
 
   // i[verify settings.unfollowed] g[verify report.missing]
-  it('takes an app on its default for well, and names the followed name that is nearest to a new one', async () => {
+  it('takes an app on its default for well, and names a followed name only if the new one is a likely slip', async () => {
     const [leader, site] = (await groveOf('site')) as Three;
     await install(site, 'clock', 'ntp-server');
     await until(leader, 'site', { state: 'up-to-date', apps: { followed: 1 } });
     expect(await leader.run('set', 'ntp-sever', 'x', '--wait')).toMatch(/warning: .*ntp-sever.*ntp-server/);
     expect(await leader.run('set', 'ntp-server', 'x', '--wait')).not.toContain('warning');
     expect((await leader.json('set', 'time-server', 'x', '--dry-run')).warnings).toEqual([
-      expect.stringContaining('ntp-server'),
+      'time-server is a new param, and no app is known to follow it',
     ]);
     await leader.run('unset', 'ntp-server', '--wait', '--all');
   });

@@ -52,10 +52,10 @@ const mistakes = [
   [
     'port: kiosk_port',
     'port: kiosk-prot',
-    /^kiosk on north, south: .*kiosk-prot, which no level has \(did you mean kiosk-port\?\).*default/,
+    /^kiosk on north, south: .*kiosk-prot, which is set nowhere \(did you mean kiosk-port\?\).*default/,
   ],
   ['9091', 'ninety', /^kiosk on south: port will refuse the value of kiosk-port, .*pattern \[0-9\]\+/],
-  [', title: Hello}', '}', /title, which no level has.*never up to date.*default_value: ""/],
+  [', title: Hello}', '}', /title, which is set nowhere.*never up to date.*default_value: ""/],
   [
     'Hello}\ngroups',
     'US$}\ngroups',

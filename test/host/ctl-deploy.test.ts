@@ -481,3 +481,14 @@ it('shortens the hashes of a deploy only on a terminal', async () => {
     /grove-source:\w{64}:.*\nsigner: \S{50}\n/s,
   );
 });
+
+// i[verify ctl.followers]
+it('unset of an app says that its service stays, also for a group', async () => {
+  await deploy();
+  await ask('set', 'motd', 'hello', '--on', 'sites');
+  const unset = async (...words: string[]) =>
+    (await ctl(['--data-dir', node.directory, 'unset', ...words, '--on', 'sites'])).stderr;
+  expect(await unset('motd')).not.toContain('service');
+  for (const more of [['--dry-run'], []])
+    expect(await unset('app-shop', ...more)).toContain('its service stay');
+});

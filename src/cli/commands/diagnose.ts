@@ -1,7 +1,7 @@
 /** `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of a group. */
 import type { Command } from 'commander';
 import { type AnswerOf, OperatorError } from '../../operator/index.ts';
-import { errorExcerpt, failedRunTitle, isError } from '../../protocol/index.ts';
+import { errorExcerpt, failedRunTitle, isError, withoutRepeats } from '../../protocol/index.ts';
 import { type Named, naturalOrder } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
@@ -88,8 +88,16 @@ async function diagnoseGroup(
   }
 }
 
-/** Shows an excerpt of a member's diagnosis after a failure. A missing diagnosis is only a note, so that it does not hide that failure. */
-export async function offerDiagnosis(context: CommandContext, app: string, member: Named): Promise<void> {
+/**
+ * Shows an excerpt of a member's diagnosis after a failure, without the lines of `told`, which the caller prints.
+ * A missing diagnosis is only a note, so that it does not hide that failure.
+ */
+export async function offerDiagnosis(
+  context: CommandContext,
+  app: string,
+  member: Named,
+  told: string,
+): Promise<void> {
   const { output } = context;
   const answer = await ask(context, app, member.fingerprint).catch((error: unknown) => {
     if (error instanceof OperatorError || error instanceof CtlError) return error;
@@ -98,7 +106,8 @@ export async function offerDiagnosis(context: CommandContext, app: string, membe
   if (isError(answer)) return showNotes(output, [`no diagnosis: ${answer.message}`]);
   // The caller prints the failed run's error last.
   const [log = ''] = answer.output.split(failedRunTitle);
-  const excerpt = errorExcerpt(log, excerptBytesMax, excerptLinesMax);
+  const excerpt = withoutRepeats(errorExcerpt(log, excerptBytesMax, excerptLinesMax), told);
+  if (excerpt.trim() === '' && answer.failure === null) return;
   output.line(output.style.strong(`== diagnose ${app} --on ${safe(member.label)} ==`));
   const failure = show(context, { ...answer, output: excerpt, is_cut: false });
   if (failure !== null) showNotes(output, [failure]);

@@ -206,6 +206,11 @@ export async function unsetParam(
   if (dryRun !== true) showWarnings(output, warnings);
   const answer = await request('/grove/params/unset', { name, on, dry_run: dryRun, ...publishing });
   const all = [...warnings, ...answerWarnings(answer)];
+  // i[impl ctl.followers]
+  if (warnings.length === 0 && answer.changes?.some((one) => 'kind' in one && one.kind === 'app'))
+    showNotes(output, [
+      'where this ends the app, its files and its service stay. To remove them, retire the app as docs/releasing.md shows',
+    ]);
   if (dryRun === true) return showPreview(context, answer, all);
   const { seq } = answer;
   const showOutcome = outcomeLine(output, `unset ${safe(name)}${onLevel(on)}, version ${seq}`);

@@ -9,6 +9,7 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { count, safe, short, showCommand, showNotes } from '../output.ts';
 import { readsYes } from '../read-input.ts';
+import { briefChange, valueChange } from '../value-change.ts';
 import { type VersionName, versionName } from '../version-name.ts';
 import { showVersion } from './history.ts';
 import { allValues } from './read-params.ts';
@@ -64,6 +65,8 @@ async function takeOver(context: CommandContext, { yes, from, ...options }: Take
   const asks = io.stdin.isTTY === true && yes !== true && !output.json;
   if (asks && !(await isMeant(context)))
     throw new CtlError(exitCodes.refused, 'cancelled', 'nothing was changed');
+  const before = output.style.terminal && !output.json ? await request('/grove/status') : null;
+  const oldLeader = before?.is_member ? before.leader_fp : null;
   const recovery = await recoveryFor(context, options, null);
   const answer = await request('/grove/take-over', {
     ...acceptParams(options),
@@ -79,8 +82,12 @@ async function takeOver(context: CommandContext, { yes, from, ...options }: Take
   showTrusted(output, answer);
   showUnreviewed(output, answer);
   showNotes(output, answer.notes ?? []);
+  // The old leader is no peer if this node has led already, or if the version of `--from` does not list that leader.
+  const peers = oldLeader === null ? [] : await request('/grove/peers');
+  const former = peers.find(({ fingerprint }) => fingerprint === oldLeader);
+  const member = former === undefined ? 'MEMBER' : memberWord(former.label, former.fingerprint);
   output.line(
-    'next, if the old leader is lost or stolen: seedling-ctl revoke MEMBER, and renew the secrets that it names',
+    `next, if the old leader is lost or stolen: seedling-ctl revoke ${member}, and renew the secrets that it names`,
   );
 }
 
@@ -131,7 +138,9 @@ function showUnreviewed(output: CommandContext['output'], { unreviewed = [] }: P
   output.line(
     'unreviewed: a stolen key may have signed these recent versions; if one is not yours, run this command again with --from and the version before it',
   );
-  for (const version of unreviewed) showVersion(output, version);
+  const { terminal } = output.style;
+  for (const version of unreviewed) showVersion(output, version, terminal ? briefChange : valueChange);
+  if (terminal) output.line('to see a version in full: seedling-ctl payload --seq VERSION');
 }
 
 async function foundAgain(
@@ -207,13 +216,15 @@ function commandToSet({
 }: Pick<MissingSecret, 'name' | 'kind' | 'for'> & {
   readonly [Level in 'group' | 'member']?: MissingSecret[Level] | undefined;
 }): string {
-  // A label with blanks or signs of the shell would need quotes.
-  const nameOf = (label: string | null, fingerprint: string) =>
-    label !== null && /^\w[\w.-]*$/.test(label) ? label : fingerprint.slice(0, 16);
-  const options = readers?.map(({ label, fingerprint }) => ` --for ${nameOf(label, fingerprint)}`) ?? [];
-  const level = member === undefined ? group : nameOf(member.label, member.fingerprint);
+  const options = readers?.map(({ label, fingerprint }) => ` --for ${memberWord(label, fingerprint)}`) ?? [];
+  const level = member === undefined ? group : memberWord(member.label, member.fingerprint);
   const quoted = (text: string) =>
     /^\w[\w.-]*$/.test(text) ? text : `'${safe(text).replaceAll("'", "'\\''")}'`;
   const on = level === undefined ? options.join('') : ` --on ${quoted(level)}`;
   return `seedling-ctl grove param set ${safe(name)} --kind ${safe(kind)} --file FILE${on}`;
+}
+
+/** A member in a command to copy. A label with blanks or signs of the shell would need quotes. */
+function memberWord(label: string | null, fingerprint: string): string {
+  return label !== null && /^\w[\w.-]*$/.test(label) ? label : fingerprint.slice(0, 16);
 }

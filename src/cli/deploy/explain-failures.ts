@@ -1,6 +1,12 @@
 /** The last lines of a failed deploy, rollback or trial: what failed where, the program's own error, and the next step. */
 import { OperatorError, type SharedFailure } from '../../operator/index.ts';
-import { errorExcerpt, meaningOf, reasonBytesMax, reasonLinesMax } from '../../protocol/index.ts';
+import {
+  errorExcerpt,
+  meaningOf,
+  reasonBytesMax,
+  reasonLinesMax,
+  withoutRepeats,
+} from '../../protocol/index.ts';
 import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
 import { offerDiagnosis } from '../commands/diagnose.ts';
 import type { CommandContext } from '../context.ts';
@@ -43,7 +49,7 @@ export async function explainFailures(
   // A diagnosis must not end up in the log of a job, which more people can read.
   // With `diagnose: true` the report has this change's journal, and a diagnosis would add the errors of earlier releases.
   if (isTerminal && mayAsk && (told === '' || failure.has_diagnose_command))
-    await offerDiagnosis(context, failure.app, member);
+    await offerDiagnosis(context, failure.app, member, `${failure.cause}\n${told}`);
   if (failure.app === app && rollout !== undefined && hasFailed && !error.details?.overtaken)
     output.note(`This release of ${app} stays published until a fix or a rollback.`);
   showFailure(shown, failure, told);
@@ -86,7 +92,9 @@ async function toldOutput(
         (left, right) => Number(right.fingerprint === member) - Number(left.fingerprint === member),
       ) ?? (await request('/grove/members/show', { member })).apps;
     const told = outputs.find((one) => one.app === app)?.output?.trim() ?? '';
-    return told.endsWith(cause) ? '' : errorExcerpt(terminalText(told), reasonBytesMax, reasonLinesMax);
+    if (told.endsWith(cause)) return '';
+    const excerpt = errorExcerpt(terminalText(told), reasonBytesMax, reasonLinesMax);
+    return output.style.terminal ? withoutRepeats(excerpt, cause) : excerpt;
   } catch (error) {
     if (!(error instanceof OperatorError || error instanceof CtlError)) throw error;
     showNotes(output, [`no output of ${app}: ${error.message}`]);

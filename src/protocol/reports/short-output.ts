@@ -67,6 +67,15 @@ export function errorExcerpt(output: string, bytesMax: number, linesMax = bytesM
   return choose(telling.length > 0 ? telling : lines, bytesMax, linesMax);
 }
 
+/** Keeps each message once, and none that `shown` has: a service that systemd starts again logs its error again. */
+export function withoutRepeats(output: string, shown: string): string {
+  const seen = new Set(linesOf(shown).map(({ message }) => message));
+  return linesOf(output)
+    .filter(({ message }) => !seen.has(message) && seen.add(message))
+    .map(({ text }) => text)
+    .join('\n');
+}
+
 function linesOf(output: string): readonly Line[] {
   const lines = output.split('\n').map((text) => ({ text, message: text.replace(lead, '').trimEnd() }));
   const lastPlaces = new Map(lines.map(({ message }, index) => [message, index]));

@@ -1,7 +1,7 @@
 /** The files in `errors` are the output of the real programs. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { errorExcerpt, shortOutput, utf8Length } from '../../../src/protocol/index.ts';
+import { errorExcerpt, shortOutput, utf8Length, withoutRepeats } from '../../../src/protocol/index.ts';
 
 const inJournal = (output: string) =>
   [1, 2, 3]
@@ -40,4 +40,12 @@ it('a message of an unknown kind outlasts a repeated line', () => {
 
 it('a long error keeps its beginning and whole characters, and leaves room for the last line', () => {
   expect(errorExcerpt(`Error: ${'ä'.repeat(999)}\ngiving up`, 300)).toMatch(/^Error: ä+…ä+\ngiving up$/);
+});
+
+// i[verify ctl.failures]
+it('a log loses the messages that it repeats or that are shown elsewhere, whatever their times', () => {
+  const log = ['no table', 'disk low', 'no table', 'disk low'].map(
+    (message, second) => `Jan  4 10:00:0${second} shop menu[7]: ${message}`,
+  );
+  expect(withoutRepeats(log.join('\n'), 'no table')).toBe(log[1]);
 });
