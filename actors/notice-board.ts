@@ -38,7 +38,14 @@ function boardOf(system: System): Notices {
   const known = boards.get(system);
   if (known !== undefined) return known;
   const empty: Notices = {
-    supervisor: { ownFingerprint: '', standing: null, revoked: false, degraded: null, book: [] },
+    supervisor: {
+      ownFingerprint: '',
+      standing: null,
+      revoked: false,
+      degraded: null,
+      book: [],
+      revocationVoices: [],
+    },
     links: { links: {}, conflicts: {} },
     tree: undefined,
     reports: undefined,

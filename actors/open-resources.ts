@@ -87,6 +87,7 @@ export function openResources(
     reportedKey: (fingerprint) => notices().reports?.known.get(fingerprint)?.report.key ?? null,
     createUndo,
     reportOf: (fingerprint) => notices().reports?.known.get(fingerprint),
+    notices,
     counters,
     log,
     patches: new WeakMap(),

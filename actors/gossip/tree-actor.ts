@@ -18,7 +18,8 @@ import {
 } from '../../src/protocol/index.ts';
 import { whileAnswering, whilePushing } from '../links/arrival-watch.ts';
 import type { NodeResources } from '../node-resources.ts';
-import { post } from '../notice-board.ts';
+import { noticesOf, post } from '../notice-board.ts';
+import { greetingRecorder } from '../payloads/lone-leader.ts';
 import { oncePerNode } from '../per-node.ts';
 import { type ReducerScope, type ReducerStep, reducerActor } from './reducer-actor.ts';
 
@@ -39,6 +40,7 @@ const patienceOf = oncePerNode(({ links, ports }) => ({ search, source }: TreeSt
 
 /** A released program may run the tree without the resources of apps. */
 const appsOf = oncePerNode(({ windows }: Partial<NodeResources>) => ({ absence: windows?.absence }));
+const greetingRecorderOf = oncePerNode(greetingRecorder);
 
 export const treeActor = reducerActor({ id: treeName, begin, step, share, carryOut });
 
@@ -94,12 +96,13 @@ function carryOut(output: Output, state: TreeState, { self, system, timers }: Re
       timers.set<ToTree>(output.timer, { type: `${output.timer}.due` }, output.ms, longerMs);
       return;
     }
-    case 'note-greeting':
-      appsOf(system).absence?.noteGreeting(
-        state.links.find(({ linkId }) => linkId === output.linkId)?.fingerprint,
-        output.seq,
-      );
+    case 'note-greeting': {
+      const fingerprint = state.links.find(({ linkId }) => linkId === output.linkId)?.fingerprint;
+      appsOf(system).absence?.noteGreeting(fingerprint, output.seq);
+      if (fingerprint !== undefined && noticesOf(system).supervisor.standing?.role === 'leader')
+        greetingRecorderOf(system)(fingerprint);
       return;
+    }
     case 'stop-waiting':
       timers.clear(output.timer);
       return;

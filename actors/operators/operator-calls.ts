@@ -123,11 +123,10 @@ export function payloadQuestions(node: NodeParts) {
     openSecret: (payload, secret) => secretText(ports, payload, secret),
     preview: (change, secretValues) => previewChange(resources, heldPayload(node), change, secretValues),
     objections: (change, after) => {
-      const { standing, revocationVoices: revocationReporters } = supervisor.getSnapshot().context;
+      const { standing } = supervisor.getSnapshot().context;
       const payload = heldPayload(node);
       const current = standing && payload && { version: standing.version, payload };
-      const request = { change, ...(revocationReporters.length > 0 && { isToldRemoved: true as const }) };
-      return guardDraft(resources, request, current, after).objections;
+      return guardDraft(resources, { change }, current, after).objections;
     },
     failedValues: (before, after) => failedValuesIn(ports, before, after),
     failures: () => {

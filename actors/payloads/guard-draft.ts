@@ -19,10 +19,11 @@ import type { Member, Payload, Version } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { secretForReturned } from '../replaced/judge-replaced.ts';
 import { labelOrigins } from './chosen-labels.ts';
+import { isFollowed, isRestoredAlone } from './lone-leader.ts';
 import { judgeByRollCall, rollCallOfTakeover } from './roll-call.ts';
 
-type GuardNeeds = Needs<'lost' | 'reportOf' | 'links', 'store' | 'clock'>;
-type Guarded = Pick<PublishRequest, 'change' | 'isToldRemoved'>;
+type GuardNeeds = Needs<'lost' | 'reportOf' | 'links' | 'notices', 'store' | 'clock'>;
+type Guarded = Pick<PublishRequest, 'change'>;
 
 export interface GuardedDraft {
   readonly objections: Objections;
@@ -49,19 +50,38 @@ export function guardDraft(
           { lost_seq: lost.seq, current_seq: version.seq },
         )
       : null;
-  if (drafted === null) return { objections: [lacking], notes: {} };
-  // g[impl removal.no-take-over]
-  const takesBack = (drafted.issue ?? 1) > (before.issue ?? 1) && request.isToldRemoved === true;
+  // These also refuse a change without effect here, because the members may have other values.
+  const doubts = [lacking, ...guardLeadership(needs, request, before, drafted)];
+  if (drafted === null) return { objections: doubts, notes: {} };
   const { objections, notes } = guardSecrets(needs, request, before, drafted);
   return {
     objections: [
-      lacking,
-      takesBack ? guarded('told-removed', undefined, { removed: true }) : null,
+      ...doubts,
       request.change.kind === 'capacity' ? refuseRaise(needs, before, drafted) : null,
       ...objections,
     ],
     notes,
   };
+}
+
+/** Objects if the grove may have gone on without this leader. A takeover begins a new line, and the supervisor has its rules. */
+function guardLeadership(
+  needs: GuardNeeds,
+  { change }: Guarded,
+  before: Payload,
+  drafted: Payload | null,
+): Objections {
+  const notices = needs.notices();
+  if (change.kind === 'take-over' || notices.supervisor.standing?.role !== 'leader') return [];
+  // g[impl removal.no-take-over]
+  const takesBack = (drafted?.issue ?? 1) > (before.issue ?? 1);
+  const isToldRemoved = notices.supervisor.revocationVoices.length > 0;
+  return [
+    isRestoredAlone(needs.ports.store, notices, before.seq) ? guarded('holding', undefined) : null,
+    isToldRemoved && (takesBack || !isFollowed(notices))
+      ? guarded('told-removed', { takesBack }, { removed: true })
+      : null,
+  ];
 }
 
 // g[impl capacity.raised]

@@ -139,7 +139,7 @@ export function membersToDial({
   return formerMembers.length > 0 ? formerMembers : [standing.leaderFingerprint];
 }
 
-export function isAhead({ standing }: LinkFacts, claimed: LinkRecord['ahead']): boolean {
+export function isAhead({ standing }: Pick<LinkFacts, 'standing'>, claimed: LinkRecord['ahead']): boolean {
   return standing !== null && claimed !== undefined && isLater({ hash: '', ...claimed }, standing.version);
 }
 

@@ -14,13 +14,11 @@ export interface PublishRequest {
   readonly actor: RequestActor;
   /** Set if the change begins a term of this node. Then `term`, not the guard `holding`, decides whether the change waits for members. */
   readonly term?: 'at-once' | 'after-listening';
-  /** A member has told this leader that a later leader removed it. */
-  readonly isToldRemoved?: true;
   /** The change has waited until the time-out. It is not held again, or a lying member could stop it at each pause of its draft. */
   readonly isOverdue?: true;
 }
 
-export type TermPublish = Publish & Pick<PublishRequest, 'term' | 'isToldRemoved'>;
+export type TermPublish = Publish & Pick<PublishRequest, 'term'>;
 export type ToPublisher = Exclude<SupervisorToPublisher, Publish> | TermPublish | MembersSought;
 
 export type PublishInput = { readonly request: PublishRequest; readonly current: Version | null };

@@ -43,11 +43,7 @@ export function foundGrove({ publishing }: SupervisorContext, event: Found): Sup
   };
 }
 
-export function passPublish(
-  { publishing, revocationVoices: revocationReporters }: SupervisorContext,
-  asked: Publish,
-): SupervisorStep {
-  const event = revocationReporters.length > 0 ? { ...asked, isToldRemoved: true as const } : asked;
+export function passPublish({ publishing }: SupervisorContext, event: Publish): SupervisorStep {
   return { changes: { publishing: [...publishing, event.requestId] }, effects: [{ do: 'publisher', event }] };
 }
 

@@ -1,7 +1,9 @@
 /** A leader that was restored from a backup, and two running copies of one leader. */
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { reviveStore } from '../../src/backup/revival.ts';
 import { digestPayload, draftPayload, payloadView, toJson } from '../../src/protocol/index.ts';
+import { openStore } from '../../src/store/index.ts';
 import { TestGrove, type TestNode } from './test-grove.ts';
 
 let grove: TestGrove;
@@ -46,6 +48,66 @@ async function afterPowerCut() {
   const start = (number: number) => grove.node(number, { directory: copies[number - 1] ?? '' });
   return { keeper, start };
 }
+
+// g[verify leader.restored-alone]
+describe('a leader that `restore` has put back', () => {
+  const holding = { ok: false, reason: { details: { guards: [{ code: 'holding' }] } } };
+
+  function restore(directory: string): void {
+    const store = openStore({ directory });
+    reviveStore(store, [], new Date());
+    store.close();
+  }
+
+  async function restarted(leader: TestNode, directory: string): Promise<TestNode> {
+    await leader.stop();
+    return grove.node(1, { directory });
+  }
+
+  it('refuses changes while it hears nobody, also after a restart, until one change is forced', async () => {
+    const { backup, one, two } = await withBackup(6);
+    for (const member of [one, two]) await member.stop();
+    restore(backup);
+    let leader = grove.node(1, { directory: backup });
+    expect(await leader.set('greeting', 'lost')).toMatchObject(holding);
+    leader = await restarted(leader, backup);
+    expect(await leader.change({ kind: 'params', set: [], unset: ['greeting'] })).toMatchObject(holding);
+    expect(await leader.set('greeting', 'meant', { force: true })).toMatchObject({ value: { seq: 4 } });
+    leader = await restarted(leader, backup);
+    expect(await leader.set('greeting', 'next')).toMatchObject({ value: { seq: 5 } });
+  });
+
+  it('takes changes for good once a member has greeted, and a former member does not count', async () => {
+    const directories = [grove.directory(), grove.directory(), grove.directory()] as const;
+    const nodes = await grove.formed(3, (number) => ({ directory: directories[number - 1] ?? '' }));
+    const [founder, member, former] = nodes as [TestNode, TestNode, TestNode];
+    await founder.change({ kind: 'standby', add: true, fp: member.fingerprint });
+    await former.stop();
+    await founder.change({ kind: 'revoke', fp: former.fingerprint });
+    for (const node of [founder, member]) await node.stop();
+    restore(directories[0]);
+
+    const leader = grove.node(1, { directory: directories[0] });
+    const revoked = grove.node(3, { directory: directories[2] });
+    expect(await leader.set('greeting', 'lost')).toMatchObject(holding);
+    expect(revoked.state).toBe('removed');
+
+    const back = grove.node(2, { directory: directories[1] });
+    grove.advance(10_000);
+    await back.stop();
+    expect(await (await restarted(leader, directories[0])).set('greeting', 'kept')).toMatchObject({
+      ok: true,
+    });
+  });
+
+  it('takes changes at once if it has no members', async () => {
+    const directory = grove.directory();
+    const [founder] = (await grove.formed(1, () => ({ directory }))) as [TestNode];
+    await founder.stop();
+    restore(directory);
+    expect(await grove.node(1, { directory }).set('greeting', 'alone')).toMatchObject({ ok: true });
+  });
+});
 
 describe('a restored leader whose members lost power with it', () => {
   // g[verify leader.hold-after-crash]

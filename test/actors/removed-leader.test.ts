@@ -52,17 +52,21 @@ it('a leader that its standby removed takes the grove back only when told that i
   );
 });
 
-// g[verify removal.no-take-over] g[verify gossip.suspicion]
-it('a removed leader that lacks its removal remembers the word of it, refuses a takeover, and revokes a standby only with force', async () => {
-  const [first, other] = [grove.directory(), grove.directory()];
+/**
+ * The founder is off, and has been replaced and revoked. Only `informed` runs, which has skipped the removal and so cannot send it.
+ * `stale` is the directory of a member that has been off since before the takeover.
+ */
+async function revokedWithoutProof() {
+  const [first, other, stale] = [grove.directory(), grove.directory(), grove.directory()];
   const nodes = await grove.formed(
-    3,
-    (number) => ({ 1: { directory: first }, 3: { directory: other } })[number] ?? {},
+    4,
+    (number) => ({ 1: { directory: first }, 3: { directory: other }, 4: { directory: stale } })[number] ?? {},
   );
-  const [leader, second, third] = nodes as [TestNode, TestNode, TestNode];
+  const [leader, second, third, fourth] = nodes as [TestNode, TestNode, TestNode, TestNode];
   await leader.change({ kind: 'standby', add: true, fp: second.fingerprint });
   grove.advance(5_000);
   await leader.stop();
+  await fourth.stop();
   await second.change({ kind: 'take-over' }, force);
   grove.advance(5_000);
   await third.stop();
@@ -74,7 +78,47 @@ it('a removed leader that lacks its removal remembers the word of it, refuses a 
   const informed = grove.node(3, { directory: other });
   grove.advance(20_000);
   await second.stop();
+  return { first, second, informed, stale };
+}
 
+const toldRemoved = { ok: false, reason: { details: { guards: [{ code: 'told-removed' }] } } };
+
+// g[verify removal.told-alone]
+it('a leader that is told of its removal refuses changes, also one that has waited since its start', async () => {
+  const { first } = await revokedWithoutProof();
+  const old = grove.node(1, { directory: first });
+  expect(await old.set('release', 'waited')).toMatchObject(toldRemoved);
+  // The member greets at each dial, and keeps the link for a moment.
+  let linkedRounds = 0;
+  for (let round = 0; round < 200; round += 1) {
+    grove.advance(300);
+    if (Object.values(old.context.links).some(({ greetedAt }) => greetedAt !== null)) linkedRounds += 1;
+    expect(await old.set('release', `${round}`)).toMatchObject(toldRemoved);
+  }
+  expect(linkedRounds).toBeGreaterThan(0);
+});
+
+// g[verify removal.told-alone]
+it('a leader that is told of its removal takes changes only while a linked member follows it', async () => {
+  const { first, second, informed, stale } = await revokedWithoutProof();
+  const old = grove.node(1, { directory: first });
+  grove.advance(35_000);
+  await informed.stop();
+  const follower = grove.node(4, { directory: stale });
+  grove.advance(35_000);
+  expect(old.context.revocationVoices).toEqual([informed.fingerprint]);
+  expect(await old.set('release', 'followed')).toMatchObject({ ok: true });
+  expect(await old.change({ kind: 'standby', add: false, fp: second.fingerprint })).toMatchObject(
+    toldRemoved,
+  );
+  await follower.stop();
+  grove.advance(1_000);
+  expect(await old.set('release', 'alone')).toMatchObject(toldRemoved);
+});
+
+// g[verify removal.no-take-over] g[verify gossip.suspicion]
+it('a removed leader that lacks its removal remembers the word of it, refuses a takeover, and revokes a standby only with force', async () => {
+  const { first, second, informed } = await revokedWithoutProof();
   const restarted = grove.node(1, { directory: first });
   grove.advance(35_000);
   const set = [{ name: 'release', kind: 'text', value: '3' }] as const;

@@ -89,6 +89,38 @@ describe('a recovery key that `standby add` made', () => {
   });
 });
 
+// g[verify leader.restored-alone] g[verify enrolment.guarded]
+it('a restored leader that hears nobody says why it refuses changes and machines, and can be recovered', async () => {
+  const [lost, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  const [backup, key] = [join(temporaryDirectory(), 'backup'), join(temporaryDirectory(), 'key')];
+  await lost.run('recovery-key', 'create', key);
+  await lost.run('set', 'door', 'open');
+  await lost.run('backup', backup);
+  await Promise.all([lost.close(), site.close()]);
+  await lost.run('restore', backup, '--replace');
+  const office = await restarted(lost);
+  // Ends the wait of 30 s, and publishes nothing.
+  await office.run('set', 'door', 'open', '--accept', 'holding');
+
+  const why = /restored from a backup and has heard no member.*--accept holding/s;
+  expect(await office.attempt('set', 'door', 'shut')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(why),
+  });
+  expect(await office.run('status')).toMatch(why);
+  expect(await office.json('set', 'door', 'shut', '--dry-run')).toMatchObject({
+    guards: [{ code: 'holding' }],
+  });
+  const { token } = await office.json('token', 'create');
+  const { stderr } = await (await operatedNode()).attempt('join', token);
+  expect(stderr).toContain('`seedling-ctl status` on the leader');
+  expect(stderr).not.toContain('--accept');
+
+  await office.run('take-over', '--recovery-key', key);
+  expect(codesOf(office)).not.toContain('holding');
+  await office.run('set', 'door', 'shut');
+});
+
 // i[verify daemon.downgrade-window]
 it('a node accepts no change and no new machine while its upgrade may go back, and says until when', async () => {
   const [office] = (await groveOf('site')) as [OperatedNode];

@@ -1,6 +1,6 @@
 /** Lists the current problems of a node with advice, for `grove status` and the page. */
 
-import { noticesOf, whenStoreFails } from '../../../actors/index.ts';
+import { isRestoredAlone, noticesOf, whenStoreFails } from '../../../actors/index.ts';
 import { failureCode, isPutOff, isTriedAgain } from '../../apps/rules/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import type { AppRow, ForkEvidence, ParkedPayload } from '../../ports/index.ts';
@@ -97,8 +97,9 @@ function addProblemsOfParts(given: ControlSources, problems: Problem[]): readonl
   problems.push(...peersBehind(parts));
   problems.push(...removalProblems(parts), ...signersProblems(parts));
   const publisher = snapshot.children.publisher?.getSnapshot();
-  if (publisher !== undefined && 'value' in publisher && publisher.value === 'holding')
-    problems.push(problemOf('holding'));
+  const isWaiting = publisher !== undefined && 'value' in publisher && publisher.value === 'holding';
+  const isAlone = isRestoredAlone(parts.store, noticesOf(system.supervisor.system), standing.version.seq);
+  if (isWaiting || isAlone) problems.push(problemOf('holding', { isRestoredAlone: isAlone }));
   return problems;
 }
 

@@ -13,7 +13,7 @@ import { toJson } from '../payload/payload.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { refusalOf } from '../problems/refusal-table.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
-import { say, step } from '../problems/wording.ts';
+import { run, say, step } from '../problems/wording.ts';
 import type {
   FirstTerm,
   NextTerm,
@@ -50,6 +50,9 @@ export function draftSuccession(
   change: SuccessionChange,
   { signer, now }: { readonly signer: TermsSigner; readonly now: number },
 ): SuccessionResult {
+  const next = current.now === true ? current.standby?.[0] : undefined;
+  if (change.kind === 'hand-over' && next !== undefined && next.leader_fp !== change.fp)
+    return refuseSecondHandOver(current, next);
   if ('recoveryKey' in change && change.recoveryKey != null && current.recovery_key === undefined) {
     const { now: _pending, standby: _granted, ...rest } = current;
     const succession = withRecoveryKey(current, change.recoveryKey, signer);
@@ -132,6 +135,21 @@ function handOver(
   if ((current.terms?.length ?? 1) >= termsMax) return chainIsFull;
   const granted = grantFor(current, { issue: current.issue ?? 1, rank: 0, fingerprint: fp }, signer);
   return kept(current, handingOver(current, [granted, ...others], signer));
+}
+
+// g[impl terms.one-hand-over]
+/** Both members would have rank 0. Each would lead by itself, and the smaller fingerprint would win whenever the two met. */
+function refuseSecondHandOver(current: Payload, { leader_fp, recovery }: Standby): Refused {
+  const label = labelOf(current, leader_fp);
+  const withdraw = run(step('grove standby remove', label));
+  const effect =
+    recovery === undefined
+      ? `That undoes whatever ${label} has published since`
+      : `Do so only if ${label} never starts again: its grant was signed with the recovery key and stays valid, so it could undo whatever is published since`;
+  return refuseWithSteps(
+    'operation_in_progress',
+    say`the grove is already handed over to ${label}, and a second hand-over would make two leaders. If ${label} is gone, ${withdraw} first. ${effect}`,
+  );
 }
 
 function handingOver(current: Payload, standby: readonly Standby[], signer: TermsSigner): Succession {

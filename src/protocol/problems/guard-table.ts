@@ -136,9 +136,10 @@ export const guardTable = {
   // Leaders
   holding: {
     words: () =>
-      say`the leader waits up to 30 s for members, or for a newer version that one of them holds, before it publishes`,
+      say`this leader was restored from a backup and has heard no member since, so it refuses changes: the members may have newer versions. Wait until ${step('grove peers')} shows a link`,
     risk: 'it publishes at once, and may undo a version that only members have',
     button: 'Publish without waiting',
+    isNoteInPreview: true,
   },
   'lost-version': {
     words: ({ lost, held }: { lost: number; held: number }) =>
@@ -148,10 +149,10 @@ export const guardTable = {
     isNoteInPreview: true,
   },
   'told-removed': {
-    words: () =>
-      say`a member says that another leader revoked this node, and this change withdraws the standbys' grants. Look at \`status\` on a member, and go on only if a thief leads`,
-    risk: 'this node takes the grove back, and undoes every change since',
-    button: 'Take the grove back',
+    words: ({ takesBack }: { takesBack: boolean }) =>
+      say`a member says that another leader revoked this node, and ${takesBack ? "this change withdraws the standbys' grants" : 'no linked member follows this node'}. Look at \`status\` on a member, and go on only if that claim is false or a thief leads`,
+    risk: 'the change may reach nobody, or take the grove back and undo every change since',
+    button: 'Publish although revoked',
     isNoteInPreview: true,
   },
   'never-linked': {

@@ -162,6 +162,18 @@ describe('a hand-over', () => {
     expect(refusal(handing, param, founder)).toContain('handed over');
   });
 
+  // g[verify terms.one-hand-over]
+  it('can be repeated, and goes to a second member only once the first grant is withdrawn', () => {
+    const toSecond: Change = { kind: 'hand-over', fp: second.fingerprint };
+    const repeated = publish(handing, { kind: 'hand-over', fp: third.fingerprint }, founder);
+    expect(refusal(repeated, toSecond, founder)).toMatch(
+      /`standby remove .*undoes whatever .* has published/,
+    );
+    const withdrawn = publish(repeated, { kind: 'standby', add: false, fp: third.fingerprint }, founder);
+    const taken = publish(publish(withdrawn, toSecond, founder), takeOver, second);
+    expect(isNewer(taken, publish(repeated, takeOver, third))).toBe(true);
+  });
+
   // g[verify terms.recovery]
   it('with the recovery key ends the right of all earlier leaders to come back', () => {
     const recovery = recoveryFor(guarded, third);

@@ -1,0 +1,60 @@
+/**
+ * Tells when a leader has reason to think that the grove went on without it. Its `ok` would then be a wrong result.
+ *
+ * A restored leader may lack versions that only the members have. Its own next versions use their numbers again, and one side's changes
+ * replace the other's when they meet. A former leader that was revoked reaches nobody. Neither node has proof, so both refusals are guards.
+ *
+ * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members speak in that time.
+ */
+import { isAhead } from '../../machines/index.ts';
+import type { CompleteStore, RollCall } from '../../src/ports/index.ts';
+import { isListed } from '../../src/protocol/index.ts';
+import type { Needs } from '../node-resources.ts';
+import type { Notices } from '../notice-board.ts';
+import { whenStoreFails } from '../store-failure.ts';
+
+// g[impl leader.restored-alone]
+/** The leader's version `seq` is still that of its backup, which lists other members, and none of them has greeted since the restore. */
+export function isRestoredAlone(store: CompleteStore, notices: Readonly<Notices>, seq: number): boolean {
+  const { standing } = notices.supervisor;
+  if (standing?.role !== 'leader' || standing.members.length === 1) return false;
+  if (greetedMembers(notices).length > 0) return false;
+  const { rollCall } = store.notes();
+  return awaitsGreeting(rollCall) && rollCall.seq === seq;
+}
+
+/** Returns the function that hears each greeting. It stores the first one of a member, so that a restart does not bring the guard back. */
+export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'>) {
+  let isDone = false;
+  return (fingerprint: string): void => {
+    if (isDone) return;
+    whenStoreFails(
+      () => {
+        const { rollCall } = store.notes();
+        if (awaitsGreeting(rollCall)) {
+          // A former member is let in for a hello too.
+          if (rollCall.counts[fingerprint] === undefined) return;
+          store.keepNotes({ rollCall: { ...rollCall, isGreeted: true } });
+        }
+        isDone = true;
+      },
+      (detail) => log.warn('the first greeting after a restore could not be noted', { detail }),
+    );
+  };
+}
+
+// g[impl removal.told-alone]
+/** Members greet a removed node too, and keep its link for a moment. They are then ahead of it, so their links do not count. */
+export function isFollowed(notices: Readonly<Notices>): boolean {
+  return greetedMembers(notices).some(({ ahead }) => !isAhead(notices.supervisor, ahead));
+}
+
+function greetedMembers({ supervisor: { standing }, links: { links } }: Readonly<Notices>) {
+  return Object.values(links).filter(
+    ({ fingerprint, greetedAt }) => greetedAt !== null && isListed(standing?.members ?? [], fingerprint),
+  );
+}
+
+function awaitsGreeting(rollCall: RollCall | null | undefined): rollCall is RollCall {
+  return rollCall?.after === 'restore' && rollCall.isGreeted !== true;
+}
