@@ -19,7 +19,7 @@ const carried = [
   'grove-node_arm64.deb',
 ];
 
-it.each(['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0'] as const)(
+it.each(['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0'] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (release) => {
     const archive = fileURLToPath(new URL(`../released/recipes-${release}.tar.gz`, import.meta.url));

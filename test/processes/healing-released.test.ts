@@ -17,6 +17,7 @@ afterEach(() => place.clear());
 it.each(
   variations<Release>(
     '0.3.0',
+    '0.12.0',
     '0.11.0',
     '0.10.0',
     '0.9.0',

@@ -11,6 +11,7 @@
  * - Format 33, of 0.9.0, likewise, with a record of releases: `shop` had the pages 1 to 5, of which 3 failed and 4 was rolled back.
  * - Format 34, of 0.10.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Then page 1 was deployed again.
  * - Format 34 too, of 0.11.0 inside a program, which published a param and a secret: `shop` had the pages 1 to 4, of which 3 failed.
+ * - Format 34 too, of 0.12.0 with `notify`: the same pages, and the notifier has told the failure and its end.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
@@ -168,6 +169,7 @@ it.each([
   { release: '0.9.0', format: 33, earlierPages: [2, 1] },
   { release: '0.10.0', format: 34, earlierPages: [4, 2] },
   { release: '0.11.0', format: '34-embedded', earlierPages: [2] },
+  { release: '0.12.0', format: '34-notifying', earlierPages: [2] },
 ])(
   'a leader of $release runs nothing for the upgrade, and rolls back by its record of releases',
   async ({ format, earlierPages }) => {

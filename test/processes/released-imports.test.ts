@@ -56,16 +56,24 @@ describe('the modules of the releases', () => {
   });
 
   // 0.3.0 promises the modules of 0.2.0, and its list has their added exports. Later releases add exports only to the package's entries.
-  it.each<Release>(['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0'])(
-    'export what %s promises',
-    (release) => {
-      const { modules, types = {} } = recorded(release);
-      expect([
-        ...lacking(modules, (path) => today[path] ?? []),
-        ...lacking(types, (path) => declaredNames(join(dist, path))),
-      ]).toEqual([]);
-    },
-  );
+  it.each<Release>([
+    '0.3.0',
+    '0.4.0',
+    '0.5.0',
+    '0.6.0',
+    '0.7.0',
+    '0.8.0',
+    '0.9.0',
+    '0.10.0',
+    '0.11.0',
+    '0.12.0',
+  ])('export what %s promises', (release) => {
+    const { modules, types = {} } = recorded(release);
+    expect([
+      ...lacking(modules, (path) => today[path] ?? []),
+      ...lacking(types, (path) => declaredNames(join(dist, path))),
+    ]).toEqual([]);
+  });
 
   it('export every value of 0.1.0, but for those that scripts/moved-modules.mjs calls gone', () => {
     const excused = (path: string) =>

@@ -8,7 +8,7 @@ import type { AppAnswer } from './apps-support.ts';
 import { createPlace, type Daemon, deadlineMs, type Place, type Watch } from './support.ts';
 
 /** The first and the last. */
-const releases: readonly Release[] = ['preview', '0.11.0'];
+const releases: readonly Release[] = ['preview', '0.12.0'];
 const names = ['leader', 'office', 'clinic'] as const;
 type Name = (typeof names)[number];
 

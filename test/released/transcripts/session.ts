@@ -438,6 +438,13 @@ export const chapters: readonly (readonly [Release, readonly string[]])[] = [
       office: version
     `),
   ],
+  [
+    '0.12.0',
+    steps(`
+      office: unset app-stock --on clinic-7 --dry-run
+      office: unset app-stock --on clinic-7
+    `),
+  ],
 ];
 
 /** The commands of the guides that no step has, each with the reason. */

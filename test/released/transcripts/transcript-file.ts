@@ -41,11 +41,15 @@ export function writeRecorded(release: Release, recorded: Recorded): void {
 function writeChanges(release: Release, { guide, steps }: Recorded): void {
   const before = stepsBefore(release);
   const blocks = steps.flatMap(({ step, facts }, index) =>
-    isDeepStrictEqual(before[index], { step, facts })
-      ? []
-      : [`${index} $ ${step}`, ...linesOf(facts)].join('\n'),
+    isSame(before[index], { step, facts }) ? [] : [`${index} $ ${step}`, ...linesOf(facts)].join('\n'),
   );
   writeFileSync(urlOf(release), `${[`guide ${guide.join(', ')}`, ...blocks].join('\n\n')}\n`);
+}
+
+/** The order of the fields in JSON is no fact, and differs between releases. */
+function isSame(earlier: Transcript[number] | undefined, { step, facts }: Transcript[number]): boolean {
+  const asStored = linesOf(facts).flatMap(factsOf);
+  return earlier?.step === step && isDeepStrictEqual([...earlier.facts].sort(), asStored.sort());
 }
 
 function stepsBefore(release: Release): Transcript {
