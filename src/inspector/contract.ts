@@ -139,6 +139,8 @@ export type FeedFrame =
       readonly actors: readonly ActorRecord[];
       /** In the first frame: the records of the newest version's way through this node. `actors` has later states. */
       readonly last_publish?: readonly MachineRecord[];
+      /** In the first frame, and absent from older nodes. It includes `last_publish`. */
+      readonly past?: Past;
     }
   /**
    * Records in order. `first` is the first record's number. `lost` earlier records were dropped because this page
@@ -239,6 +241,14 @@ export interface PeerOfActor {
 export type StateValue = string | { readonly [state: string]: StateValue };
 
 export type MachineRecord = ActorStarted | ActorEnded | EventSent | StepTaken;
+
+/** What happened before a page subscribed: the last publish and the newest records, in order. */
+export interface Past {
+  /** A `gap` stands for records that are not kept. It has the time of the record after it. */
+  readonly records: readonly (MachineRecord | (RecordBase & { readonly kind: 'gap' }))[];
+  /** The actors that the records name, as each was first seen. Some have ended. */
+  readonly actors: readonly ActorRecord[];
+}
 
 interface RecordBase {
   /** Milliseconds since the epoch. */

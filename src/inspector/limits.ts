@@ -20,8 +20,10 @@ export const batchMs = 50;
 export const waitingBytesMax = 524_288;
 /** Records of the actors that are kept for pages that read slowly, and for a bug report. */
 export const recordsKept = 4_096;
-/** Records of the last publish that a page gets when it opens: in all, and of those before the version was verified. */
-export const publishRecordsMax = 400;
+/** Bytes of the newest records that a page gets when it opens. Records without fields take about 130 each. */
+export const pastBytesMax = 524_288;
+/** Records that are kept from the start of the last publish on: in all, and of those before the version was verified. */
+export const publishRecordsMax = 1_000;
 export const publishLeadRecordsMax = 100;
 /** Records count as part of a publish for this long after its version was verified. */
 export const publishMs = 1_000;

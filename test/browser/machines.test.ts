@@ -124,6 +124,12 @@ describe('the machines view', () => {
       await page.locator(`[data-machine="${machine}"] h3 button`).click();
       await page.locator(`[data-chart="${machine}"] [data-state]`).first().waitFor();
     }
+    // The title has opened the running applier. No actor of the next chart runs.
+    await page.locator('[data-chart="applier"] [data-state="idle"].active').waitFor();
+    await page.getByRole('link', { name: 'All statecharts' }).click();
+    await page.locator('[data-machine="tokenJoin"] h3 button').click();
+    await page.locator('.chart.outline .edge', { hasText: 'token.admitted' }).waitFor();
+    expect((await page.locator('.ways-out select').boundingBox())?.height).toBeLessThan(50);
     await pick(page, 'dialLoop');
     await page.locator('.panel-state', { hasText: 'content' }).waitFor();
     await page.locator('.delays li', { hasText: /in \d/ }).first().waitFor();
@@ -177,6 +183,7 @@ describe('the machines view', () => {
     const page = await browser.open(member, { view: 'machines' });
     await page.locator('[data-actor="supervisor"]').waitFor();
     for (const value of ['two', 'three']) await leader.ask('grove', 'param', 'set', 'greeting', value);
+    await page.getByText('version 5').first().waitFor();
     await page.locator('.line-head.remote', { hasText: 'clinic-1' }).waitFor();
     await page.getByLabel('Event type contains').fill('version');
     await expect.poll(() => page.locator('.event').count()).toBeGreaterThanOrEqual(3);

@@ -2,16 +2,16 @@
  * What the flight recorder stores of XState's inspection events, how many entries it keeps, and that it never fails
  * the machines.
  */
-import { describe, expect, it } from 'vitest';
-import { createActor, sendParent, setup } from 'xstate';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { createActor, fromCallback, sendParent, setup } from 'xstate';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import type { MachineRecord } from '../../src/inspector/contract.ts';
+import type { MachineRecord, Past } from '../../src/inspector/contract.ts';
 import {
   FlightRecorder,
   type Inspectable,
   type InspectionObserver,
 } from '../../src/inspector/feed/flight-recorder.ts';
-import { recordsKept } from '../../src/inspector/limits.ts';
+import { pastBytesMax, publishMs, recordBytesMax, recordsKept } from '../../src/inspector/limits.ts';
 
 const child = setup({ types: { events: {} as { type: 'ask' } } }).createMachine({
   id: 'child',
@@ -24,14 +24,19 @@ const guest = setup({}).createMachine({
   states: { arriving: { always: 'greeting' }, greeting: { entry: sendParent({ type: 'answered' }) } },
 });
 
+function mistake(): never {
+  throw new RangeError('a secret value');
+}
+
 const parent = setup({
   types: {
     events: {} as
       | { type: 'go' | 'publish' | 'payload.verified' }
-      | { type: 'answered' }
+      | { type: 'answered' | 'crash' }
+      | { type: 'payload.rejected'; reason: string; secret: string }
       | { type: 'count'; seq: number; secret: string },
   },
-  actors: { child, guest },
+  actors: { child, guest, brittle: fromCallback(mistake) },
   guards: { never: () => false },
 }).createMachine({
   id: 'parent',
@@ -42,12 +47,14 @@ const parent = setup({
       on: {
         go: [{ guard: 'never', target: 'done' }, { target: 'asking' }],
         count: {},
+        crash: 'crashing',
       },
     },
     asking: {
       entry: ({ self }) => self.getSnapshot().children.child?.send({ type: 'ask' }),
       on: { answered: 'done' },
     },
+    crashing: { invoke: { src: 'brittle', id: 'brittle', onError: 'waiting' } },
     done: { always: 'resting' },
     resting: { on: { go: 'hosting' } },
     hosting: { invoke: { src: 'guest', id: 'guest' } },
@@ -159,4 +166,52 @@ it('the recorder keeps the last publish after newer records have filled its ring
   expect(publish[0]).toMatchObject({ event: { type: 'publish' } });
   for (let seq = 0; seq < recordsKept; seq += 1) actor.send({ type: 'count', seq, secret: '' });
   expect(recorder.lastPublish().slice(0, publish.length)).toEqual(publish);
+});
+
+describe('the past that a page gets', () => {
+  const story = ({ records }: Past) =>
+    records.flatMap((one) => (one.kind === 'event' ? one.event.type : one.kind === 'gap' ? 'gap' : []));
+
+  // w[verify view.past]
+  it('has what came before and after the last publish, once, and a gap only where records are missing', () => {
+    vi.useFakeTimers({ toFake: ['Date'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { actor, recorder } = record();
+    const count = () => actor.send({ type: 'count', seq: 1, secret: '' });
+    count();
+    expect(story(recorder.past())).toEqual(['count']);
+    actor.send({ type: 'publish' });
+    actor.send({ type: 'payload.verified' });
+    vi.advanceTimersByTime(publishMs + 1);
+    count();
+    expect(story(recorder.past())).toEqual(['count', 'publish', 'payload.verified', 'count']);
+    actor.send({ type: 'payload.rejected', reason: 'late', secret: '' });
+    for (let sent = 0; sent < recordsKept; sent += 1) count();
+    actor.send({ type: 'go' });
+    const later = story(recorder.past()).filter((type) => type !== 'count');
+    expect(later.join(' ')).toBe('publish payload.verified payload.rejected gap go ask answered');
+  });
+
+  it('is bounded in bytes', () => {
+    const { actor, recorder } = record();
+    const rejected = { type: 'payload.rejected', reason: 'x'.repeat(200), secret: '' } as const;
+    for (let sent = 0; sent < recordsKept; sent += 1) actor.send(rejected);
+    expect(JSON.stringify(recorder.past().records).length).toBeLessThan(pastBytesMax + 2 * recordBytesMax);
+  });
+
+  // w[verify view.past] w[verify feed.errors]
+  it('names an actor that has failed, with its error’s class, and has the reason of a refusal', () => {
+    const { actor, recorder } = record();
+    actor.send({ type: 'crash' });
+    actor.send({ type: 'payload.rejected', reason: 'signature_invalid', secret: 'a secret value' });
+    const past = recorder.past();
+    const [, failed, rejected] = past.records.filter((one) => one.kind === 'event');
+    expect(failed?.event).toMatchObject({ actorId: 'brittle', error_class: 'RangeError' });
+    expect(past.actors.find(({ id }) => id === failed?.from)).toMatchObject({
+      name: 'brittle',
+      parent: actor.sessionId,
+    });
+    expect(rejected?.event).toMatchObject({ reason: 'signature_invalid' });
+    expect(JSON.stringify(past)).not.toContain('a secret value');
+  });
 });

@@ -3,7 +3,7 @@
  * filters.
  */
 import { describe, expect, it } from 'vitest';
-import type { ActorRecord, MachineRecord } from '../../src/inspector/contract.ts';
+import type { ActorRecord, MachineRecord, ShownEvent } from '../../src/inspector/contract.ts';
 import { withMarks } from '../../src/inspector/web/data/convergence.ts';
 import { activePaths, Timeline, valueText } from '../../src/inspector/web/data/timeline.ts';
 import { columnsOf } from '../../src/inspector/web/machines/columns.ts';
@@ -150,6 +150,11 @@ describe('the rows of the sequence', () => {
     ['check.failed', 'health', 'health', 'failure'],
     ['step.answered', 'app', 'worker', 'routine'],
     ['relay.due', 'reports', 'reports', 'timer'],
+    ['payload.rejected', 'applier', 'supervisor', 'failure'],
+    ['xstate.error.actor.dialLoop', 'dialLoop', 'supervisor', 'failure'],
+    ['store.failed', 'bookkeeper', 'supervisor', 'failure'],
+    ['disk.looked', 'diskWatch', 'diskWatch', 'routine'],
+    ['payload.of-a-later-release', 'applier', 'supervisor', 'version'],
     ['failover.of-a-later-release', 'supervisor', 'links', 'link'],
   ])('give %s from %s to %s the subject %s', (label, from, to, subject) => {
     expect(subjectOf({ label, actors: [from, to], isOwn: from === to, isTrouble: false })).toBe(subject);
@@ -211,6 +216,68 @@ describe('the rows of the sequence', () => {
     );
     const line = { ...event(1, 'w', 'p', 'hello'), from_name: 'abababab', to_name: 'peer abababab' };
     expect(toJsonLines(model.rows.slice(0, 1), model.lines)).toBe(`${JSON.stringify(line)}\n`);
+  });
+});
+
+describe('a page that opens late', () => {
+  const app: ActorRecord = { ...supervisor, id: 'a', name: 'app.till', parent: 's', machine: 'app' };
+  const worker: ActorRecord = { ...app, id: 'k', name: 'worker', parent: 'a', machine: 'worker' };
+  const dialLoop: ActorRecord = { ...app, id: 'd', name: 'dialLoop', machine: 'dialLoop' };
+  const told = (from: string, shown: ShownEvent): MachineRecord => ({
+    kind: 'event',
+    at: 1,
+    from,
+    to: 's',
+    event: shown,
+  });
+  const rowsOf = (timeline: Timeline) => {
+    const model = new SequenceRows(timeline, openFilter);
+    model.update();
+    return { labels: model.rows.map(({ label }) => label), failures: model.counts.get('failure') ?? 0 };
+  };
+
+  // w[verify view.causes]
+  it('names the app, the cause and the actor of each failure, also of actors that have ended', () => {
+    const transitions = [
+      { from: '', event: 'step.proposed', index: 0, to: [] },
+      { from: 'probation', event: 'probation.failed', index: 1, to: ['undoing'] },
+    ];
+    const records: MachineRecord[] = [
+      event(1, 'a', 'k', 'verdict.reached'),
+      { kind: 'step', at: 1, actor: 'a', event: 'step.proposed', value: 'undoing', transitions },
+      { kind: 'ended', at: 1, actor: 'd', status: 'error' },
+      told('d', { type: 'xstate.error.actor.dialLoop', error_class: 'TypeError' }),
+      told('s', { type: 'payload.rejected', reason: { other: 'seq_jump' } }),
+      told('s', { type: 'publish.refused', refusal: { code: 'too_large' } }),
+    ];
+    const timeline = new Timeline('live', true);
+    timeline.setActors([supervisor], { records, actors: [app, worker, dialLoop] });
+    expect(rowsOf(timeline)).toEqual({
+      labels: [
+        'till: verdict.reached',
+        'till: undoing (probation.failed)',
+        'dialLoop failed (TypeError): see the log',
+        'payload.rejected (seq_jump)',
+        'publish.refused (too_large)',
+      ],
+      failures: 4,
+    });
+  });
+
+  // w[verify view.past]
+  it('lists nothing twice when it comes back, and marks each gap, which is no failure', () => {
+    const timeline = new Timeline('live', true);
+    const open = (...times: readonly (number | 'gap')[]) => {
+      const records = times.map((at) =>
+        at === 'gap' ? ({ kind: 'gap', at: 3 } as const) : event(at, null, 's', `at ${at}`),
+      );
+      timeline.setActors([supervisor], { records, actors: [] });
+    };
+    open(1, 'gap', 3);
+    open(1, 'gap', 3, 4);
+    open(9);
+    const gap = expect.stringContaining('gap');
+    expect(rowsOf(timeline)).toEqual({ labels: ['at 1', gap, 'at 3', 'at 4', gap, 'at 9'], failures: 0 });
   });
 });
 

@@ -206,9 +206,12 @@ export class FeedPage implements FeedReader {
   /** Sends the current state first, then new records. */
   #startOver(lost: number): void {
     const now = this.#hub.now();
-    const { next } = this.#hub.recorder;
+    const { recorder } = this.#hub;
+    const { next } = recorder;
     this.#cursor = next;
-    const earlier = lost === 0 ? { last_publish: this.#hub.recorder.lastPublish() } : {};
+    // A page that subscribes again and again without reading must not make the node buffer the past each time.
+    const getsPast = lost === 0 && this.#socket.bufferedAmount <= waitingBytesMax;
+    const earlier = getsPast ? { last_publish: recorder.lastPublish(), past: recorder.past() } : {};
     this.#send({ type: 'actors', now, next, actors: this.#hub.actors(), ...earlier });
     if (lost > 0) this.#send({ type: 'records', now, first: next, lost, records: [] });
     this.#changed = new Set(this.#watched);
@@ -229,9 +232,9 @@ export class FeedPage implements FeedReader {
   }
 
   #send(frame: FeedFrame): void {
-    // The machines' frames come twenty times a second: compressing them would cost the node more than it saves.
+    // Records and contexts come twenty times a second: compressing them would cost the node more than it saves.
     this.#socket.send(JSON.stringify(frame), {
-      compress: frame.type === 'answer' || frame.type === 'events',
+      compress: frame.type === 'answer' || frame.type === 'events' || frame.type === 'actors',
     });
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Records XState's inspection events in a ring buffer of fixed size, and formats them only on request. Without an
- * open page it keeps no content of events, so that payloads are not kept in memory.
+ * open page it keeps only what may be shown of failures, and no content of other events, so that payloads are not kept in memory.
  *
  * A cause is recorded before its effects. XState reports a step's snapshot last, after its actions and after all that other actors
  * did in answer. So a step takes its place in the ring at its first sign, and the snapshot completes that entry. Steps are
@@ -10,18 +10,28 @@
 import type { InspectionEvent } from 'xstate';
 import { withSender } from '../../../machines/index.ts';
 import type { Clock } from '../../ports/index.ts';
-import type { MachineRecord } from '../contract.ts';
-import { publishLeadRecordsMax, publishMs, publishRecordsMax, recordsKept } from '../limits.ts';
-import { type InspectedActor, machineOf, type ShownSnapshot, snapshotOf } from './actors.ts';
+import type { ActorRecord, MachineRecord, Past } from '../contract.ts';
+import { pastBytesMax, publishLeadRecordsMax, publishMs, publishRecordsMax, recordsKept } from '../limits.ts';
+import {
+  actorsBelow,
+  type InspectedActor,
+  machineOf,
+  recordOf,
+  type ShownSnapshot,
+  snapshotOf,
+} from './actors.ts';
 import { type Entry, entryJson } from './records.ts';
 import type { InspectedTransition } from './transitions.ts';
 
-export interface Inspectable {
+export interface Inspectable extends InspectedActor {
   readonly system: { inspect(observer: (event: InspectionEvent) => void): { unsubscribe(): void } };
 }
 
 /** Called synchronously for every entry, so it must be fast. */
 export type InspectionObserver = (actor: InspectedActor, event: InspectionEvent) => void;
+
+/** The types of the events whose fields say why something failed. */
+const failurePattern = /^xstate\.error\.|^abort$|\.(?:failed|refused|rejected)$/;
 
 export class FlightRecorder {
   /** The number the next entry gets; entries are numbered from 0. */
@@ -33,6 +43,8 @@ export class FlightRecorder {
   readonly #noted: () => void;
   readonly #observer: InspectionObserver;
   readonly #subscription: { unsubscribe(): void };
+  /** Entries share these records, so that an actor's name outlasts the actor. */
+  readonly #names = new WeakMap<InspectedActor, ActorRecord>();
   /** The entries of unfinished steps, by actor. */
   readonly #stepping = new WeakMap<object, Entry>();
   /** The transitions that an actor took when it was created. They belong to the step of its start. */
@@ -52,6 +64,7 @@ export class FlightRecorder {
     this.#clock = clock;
     this.#observer = observer;
     this.#noted = noted;
+    for (const { actor, parent } of actorsBelow(root)) this.#nameOf(actor, parent);
     // It runs inside the actors' own steps: a mistake here must end the watching, not the actor.
     this.#subscription = root.system.inspect((event) => {
       try {
@@ -72,29 +85,41 @@ export class FlightRecorder {
   json(number: number): string | null {
     const entry = this.#ring[number % recordsKept];
     if (entry === undefined || number < this.oldest || number >= this.next) return null;
-    entry.json ??= entryJson(entry);
-    // Drops the source event, which may be large.
-    entry.event = null;
-    entry.ref = null;
-    return entry.json;
+    return entryJson(entry);
   }
 
   // w[impl view.last-publish]
   /** How the newest version passed through this node, however long ago. Empty when none has since the recorder started. */
   lastPublish(): readonly MachineRecord[] {
-    if (this.#publish === null) return [];
-    const entries = this.#publish.saved ?? this.#publishEntries(this.#publish.first);
-    return entries.map((entry) => JSON.parse(entry.json ?? entryJson(entry)) as MachineRecord);
+    const entries = this.#publishEntries();
+    const verifiedAt = entries.find(({ type }) => type === 'payload.verified')?.at ?? 0;
+    return entries.filter(({ at }) => at <= verifiedAt + publishMs).map(parsed);
   }
 
-  #publishEntries(first: number): readonly Entry[] {
-    const length = Math.min(this.next - first, publishRecordsMax);
-    const entries = Array.from(
-      { length },
-      (_, index) => this.#ring[(first + index) % recordsKept] ?? [],
-    ).flat();
-    const verifiedAt = entries.find(({ type }) => type === 'payload.verified')?.at ?? 0;
-    return entries.filter(({ at }) => at <= verifiedAt + publishMs);
+  // w[impl view.past]
+  /** The newest records, and before them those of the last publish that are older. The cause of a publish often lies before it. */
+  past(): Past {
+    let start = this.next;
+    for (let bytes = 0; start > this.oldest && bytes < pastBytesMax; start -= 1)
+      bytes += this.json(start - 1)?.length ?? 0;
+    const newest = this.#entries(start, this.next - start);
+    const first = Math.min(start, this.#publish?.first ?? start);
+    const older = this.#publishEntries().slice(0, start - first);
+    const olderEnd = older.length === 0 ? 0 : first + older.length;
+    const gap = olderEnd < start ? [{ kind: 'gap', at: newest[0]?.at ?? 0 } as const] : [];
+    const named = [...older, ...newest].flatMap(({ actor, from }) => [actor, from ?? actor]);
+    return { records: [...older.map(parsed), ...gap, ...newest.map(parsed)], actors: [...new Set(named)] };
+  }
+
+  #entries(first: number, length: number): readonly Entry[] {
+    return Array.from({ length }, (_, index) => this.#ring[(first + index) % recordsKept] ?? []).flat();
+  }
+
+  /** From the start of the last publish on, so with what the version has caused in the apps. */
+  #publishEntries(): readonly Entry[] {
+    if (this.#publish === null) return [];
+    const { first, saved } = this.#publish;
+    return saved ?? this.#entries(first, Math.min(this.next - first, publishRecordsMax));
   }
 
   #followPublish(type: string, source: InspectedActor | undefined): void {
@@ -139,8 +164,8 @@ export class FlightRecorder {
     const source = inspected.sourceRef as unknown as InspectedActor | undefined;
     // The sender of an actor's first event is its parent.
     if (event.type === 'xstate.init') {
-      const ref = { actor, parent: source ?? null };
-      this.#note('started', actor, { from: source?.sessionId ?? null, type: machineOf(actor) ?? '', ref });
+      this.#nameOf(actor, source);
+      this.#note('started', actor, {});
       this.#stepOf(actor)?.transitions.push(...(this.#unstarted.get(actor) ?? []));
       this.#unstarted.delete(actor);
       return;
@@ -150,7 +175,14 @@ export class FlightRecorder {
       this.#note('ended', source, { type: 'error' });
     }
     this.#followPublish(event.type, source);
-    this.#note('event', actor, { from: source?.sessionId ?? null, type: event.type, event });
+    const isFailure = failurePattern.test(event.type);
+    const entry = this.#note('event', actor, {
+      from: source === undefined ? null : this.#nameOf(source),
+      type: event.type,
+      event: this.detailed || isFailure ? event : null,
+    });
+    // Formatting drops the event, and with it whatever the allow-list hides.
+    if (isFailure) entryJson(entry);
   }
 
   #takeMicrostep(actor: InspectedActor, taken: readonly InspectedTransition[]): void {
@@ -177,20 +209,23 @@ export class FlightRecorder {
     return step;
   }
 
+  #nameOf(actor: InspectedActor, parent: InspectedActor | null = null): ActorRecord {
+    const name = this.#names.get(actor) ?? recordOf({ actor, parent });
+    this.#names.set(actor, name);
+    return name;
+  }
+
   #note(kind: Entry['kind'], actor: InspectedActor, more: Partial<Entry>): Entry {
-    if (this.#publish?.first === this.next - recordsKept)
-      this.#publish.saved = this.#publishEntries(this.#publish.first);
+    if (this.#publish?.first === this.next - recordsKept) this.#publish.saved = this.#publishEntries();
     const entry: Entry = {
       kind,
       at: this.#clock.now(),
-      actor: actor.sessionId,
-      name: actor.id,
+      actor: this.#nameOf(actor),
       from: more.from ?? null,
       type: more.type ?? '',
       value: more.value ?? null,
       transitions: [],
-      event: this.detailed ? (more.event ?? null) : null,
-      ref: this.detailed ? (more.ref ?? null) : null,
+      event: more.event ?? null,
       json: null,
     };
     this.#ring[this.next % recordsKept] = entry;
@@ -198,4 +233,8 @@ export class FlightRecorder {
     this.#noted();
     return entry;
   }
+}
+
+function parsed(entry: Entry): MachineRecord {
+  return JSON.parse(entryJson(entry)) as MachineRecord;
 }

@@ -1,5 +1,5 @@
 /** Entries of the flight recorder as the records of the feed, each as the JSON it is sent as. */
-import { printable } from '../../protocol/index.ts';
+import { isError, printable } from '../../protocol/index.ts';
 import type {
   ActorContext,
   ActorRecord,
@@ -9,45 +9,47 @@ import type {
   StateValue,
 } from '../contract.ts';
 import { recordBytesMax, shownCharactersMax } from '../limits.ts';
-import { type InspectedActor, machineOf, type PlacedActor, recordOf, snapshotOf } from './actors.ts';
+import { type InspectedActor, machineOf, snapshotOf } from './actors.ts';
 import { contextShapes, eventShape } from './allow-list.ts';
 import { armedTimers } from './armed-timers.ts';
-import { fields, show } from './shown.ts';
+import { fields, plain, show } from './shown.ts';
 import { type InspectedTransition, transitionTaken } from './transitions.ts';
 
 /** One inspection event as it is recorded. `json` is created when the entry is first sent. */
 export interface Entry {
   readonly kind: MachineRecord['kind'];
   readonly at: number;
-  readonly actor: string;
-  readonly name: string;
-  /** The sender of an event; the parent of an actor that started. */
-  readonly from: string | null;
-  /** Of the event; the machine of an actor that started, the status of one that ended. */
+  readonly actor: ActorRecord;
+  /** The sender of an event. */
+  readonly from: ActorRecord | null;
+  /** Of the event; the status of an actor that ended. */
   type: string;
   value: StateValue | null;
   readonly transitions: InspectedTransition[];
-  /** Only while somebody reads along. */
+  /** Only while somebody reads along, and only until `json` is made. */
   event: object | null;
-  ref: PlacedActor | null;
   json: string | null;
 }
 
+/** Formats the entry once, and drops its source event, which may be large. */
 export function entryJson(entry: Entry): string {
+  if (entry.json !== null) return entry.json;
   const text = JSON.stringify(recordOfEntry(entry));
-  if (text.length <= recordBytesMax) return text;
-  return JSON.stringify(recordOfEntry({ ...entry, event: null, ref: null }));
+  entry.event = null;
+  entry.json = text.length <= recordBytesMax ? text : JSON.stringify(recordOfEntry(entry));
+  return entry.json;
 }
 
 function recordOfEntry(entry: Entry): MachineRecord {
-  const { kind, at, actor, from, type, value } = entry;
+  const { kind, at, from, type, value } = entry;
+  const actor = entry.actor.id;
   switch (kind) {
     case 'started':
-      return { kind, at, actor: entry.ref === null ? bareRecord(entry) : recordOf(entry.ref) };
+      return { kind, at, actor: entry.actor };
     case 'ended':
       return { kind, at, actor, status: type as 'done' | 'error' | 'stopped' };
     case 'event':
-      return { kind, at, from, to: actor, event: showEvent(type, entry.event) };
+      return { kind, at, from: from?.id ?? null, to: actor, event: showEvent(type, entry.event) };
     case 'step':
       return {
         kind,
@@ -60,20 +62,26 @@ function recordOfEntry(entry: Entry): MachineRecord {
   }
 }
 
-function bareRecord({ actor, name, from, type }: Entry): ActorRecord {
-  return { id: actor, name, parent: from, machine: type === '' ? null : type, peer: null, value: null };
-}
-
 const shownFields = fields(eventShape);
 
 /** `event` is null when nobody read along as it happened. */
 export function showEvent(type: string, event: object | null): ShownEvent {
-  const shown = event === null ? {} : (show(event, shownFields) as { [field: string]: never });
+  const fieldsShown = type.startsWith('xstate.error.') ? showError(event) : show(event, shownFields);
+  const shown = (fieldsShown ?? {}) as { [field: string]: never };
   const hidden = Object.keys(event ?? {}).filter((name) => name !== 'type' && !Object.hasOwn(shown, name));
   const named = { type: printable(type, shownCharactersMax), ...shown };
   return hidden.length === 0
     ? named
     : { ...named, hidden: hidden.slice(0, 16).map((name) => printable(name, 64)) };
+}
+
+// w[impl feed.errors]
+/** An error's message may quote a param's value, so only the log has it. */
+function showError(event: { readonly actorId?: unknown; readonly error?: unknown } | null) {
+  if (event === null) return null;
+  const { actorId, error } = event;
+  const error_class = isError(error) ? error.constructor?.name : typeof error;
+  return show({ actorId, error_class }, fields(plain('actorId', 'error_class')));
 }
 
 /** What a page that watches an actor is shown of it. */

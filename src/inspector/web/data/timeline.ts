@@ -2,12 +2,15 @@
  * The events and states of all actors in order, from the live feed or from a trace file. The tree, the chart and the
  * sequence read it. It is bounded and notifies the views at most once a frame.
  */
-import type { ActorRecord, Json, MachineRecord, StateValue } from '../../contract.ts';
+import type { ActorRecord, Json, MachineRecord, Past, StateValue } from '../../contract.ts';
 
 export interface TimelineEntry {
   /** Counts on from entry to entry. */
   readonly n: number;
-  readonly record: TracedRecord | { readonly kind: 'lost'; readonly at: number; readonly count: number };
+  /** `count`: the records that this page lost by reading too slowly. Null for a gap in what the node has kept. */
+  readonly record:
+    | TracedRecord
+    | { readonly kind: 'lost'; readonly at: number; readonly count: number | null };
 }
 
 /** A trace brings the context of each step along; the live feed sends it apart. */
@@ -54,22 +57,16 @@ export class Timeline {
     return () => this.listeners.delete(listener);
   }
 
-  /** Replaces the list of running actors. Entries of ended actors stay. `earlier` records are listed, and change no state. */
-  setActors(actors: readonly ActorRecord[], earlier: readonly MachineRecord[] = []): void {
+  /** Replaces the list of running actors. Entries of ended actors stay. The records of `past` are listed, and change no state. */
+  setActors(actors: readonly ActorRecord[], past: Past = { records: [], actors: [] }): void {
     const running = new Set(actors.map(({ id }) => id));
     for (const [id, actor] of this.actors) {
       if (!running.has(id)) actor.ended ??= 'stopped';
     }
     for (const actor of actors) this.actors.set(actor.id, started(actor, 0));
-    const listedUntil = this.entries.at(-1)?.record.at ?? 0;
-    for (const record of earlier) {
-      // Skip the records of ended actors: their names are unknown.
-      const isNamed =
-        record.kind === 'event'
-          ? running.has(record.to) && running.has(record.from ?? record.to)
-          : record.kind === 'step' && running.has(record.actor);
-      if (isNamed && record.at > listedUntil) this.push(record);
-    }
+    for (const actor of past.actors.filter(({ id }) => !running.has(id)))
+      this.actors.set(actor.id, { ...started(actor, 0), value: null, ended: 'stopped' });
+    this.addPast(past.records);
     this.actorsSetAt = this.next;
     this.schedule();
   }
@@ -134,6 +131,20 @@ export class Timeline {
     return this.next - 1;
   }
 
+  // w[impl view.past]
+  /** A page that comes back has some of these records already. If it has none, it has missed what came before them. */
+  private addPast(records: Past['records']): void {
+    const listedUntil = this.entries.at(-1)?.record.at ?? 0;
+    const [first] = records;
+    const hasMissed =
+      listedUntil > 0 && first !== undefined && first.kind !== 'gap' && first.at > listedUntil;
+    if (hasMissed) this.push({ kind: 'lost', at: first.at, count: null });
+    for (const record of records.filter(({ at }) => at > listedUntil)) {
+      if (record.kind === 'gap') this.push({ kind: 'lost', at: record.at, count: null });
+      else if (actorsIn(record).every((id) => this.actors.has(id))) this.push(record);
+    }
+  }
+
   private push(record: TimelineEntry['record']): void {
     this.entries.push({ n: this.next, record });
     this.next += 1;
@@ -151,13 +162,7 @@ export class Timeline {
   }
 
   private forgetEnded(): void {
-    const named = new Set(
-      this.entries.flatMap(({ record }) => {
-        if (record.kind === 'event') return [record.from, record.to];
-        if (record.kind === 'started') return [record.actor.id];
-        return record.kind === 'lost' ? [] : [record.actor];
-      }),
-    );
+    const named = new Set(this.entries.flatMap(({ record }) => actorsIn(record)));
     for (const [id, { ended }] of this.actors) if (ended !== null && !named.has(id)) this.actors.delete(id);
   }
 
@@ -173,6 +178,12 @@ export class Timeline {
 }
 
 const lookBackMax = 5_000;
+
+function actorsIn(record: TimelineEntry['record']): readonly string[] {
+  if (record.kind === 'event') return [record.from ?? record.to, record.to];
+  if (record.kind === 'started') return [record.actor.id];
+  return record.kind === 'lost' ? [] : [record.actor];
+}
 
 function started(actor: ActorRecord, since: number): TimelineActor {
   return { ...actor, ended: null, first: actor.value, since };

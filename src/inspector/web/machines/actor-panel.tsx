@@ -9,6 +9,7 @@ import { clockText, serverNow } from '../parts/time.tsx';
 import { actorTitle } from './actor-names.ts';
 import { toneOf } from './meanings.ts';
 import { withLabels } from './named-peers.ts';
+import { causeOf } from './row-words.ts';
 import { cursor, cursorN, selectedActor, useTimeline } from './selection.ts';
 import { WaysOut } from './ways-out.tsx';
 
@@ -91,7 +92,7 @@ function Steps({ steps }: { readonly steps: readonly TimelineEntry[] }) {
             record.kind === 'step' ? (
               // A row is a place: a new step changes what the rows say, and moves none of them.
               <li key={place}>
-                <b>{record.event}</b> <time>{clockText(record.at)}</time> <span>{outcomeOf(record)}</span>
+                <b>{causeOf(record)}</b> <time>{clockText(record.at)}</time> <span>{outcomeOf(record)}</span>
               </li>
             ) : null,
           )}

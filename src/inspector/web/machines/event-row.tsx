@@ -10,6 +10,7 @@ import type { Row } from './sequence-model.ts';
 export const rowHeight = 22;
 /** Of a label's letters, on average. */
 const letterWidth = 6.5;
+const lettersMax = 64;
 
 export function LineHead({ line }: { readonly line: Lifeline }) {
   return (
@@ -84,11 +85,12 @@ function Picture({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
 function Arrow({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
   const xOf = (key: string) => ((columns.places.get(key) ?? 0) + 0.5) * columns.width;
   const from = xOf(row.from);
-  const name = row.label.length > 44 ? `${row.label.slice(0, 43)}…` : row.label;
+  const name = row.label.length > lettersMax ? `${row.label.slice(0, lettersMax - 1)}…` : row.label;
   const label = row.copies.length === 0 ? name : `${name} × ${row.copies.length + 1}`;
   // At the right edge the label is placed on the left.
   const room = columns.heads.length * columns.width - from;
-  const side = room < label.length * letterWidth + 22 && from > room ? -1 : 1;
+  const width = label.length * letterWidth;
+  const side = room < width + 22 && from > width + 22 ? -1 : 1;
   const beside = (distance: number) => (
     <text x={from + side * distance} y="15" class={side < 0 ? 'end' : ''}>
       {label}
@@ -114,6 +116,7 @@ function Arrow({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
   const ends = [...new Set([row, ...row.copies].map(({ to }) => xOf(to)))].toSorted(
     (a, b) => Math.abs(a - from) - Math.abs(b - from),
   );
+  const middle = (from + (ends[0] ?? from)) / 2;
   return (
     <>
       {ends.map((to) => (
@@ -122,7 +125,7 @@ function Arrow({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
           <path class="tip" d={`M${to} 17l${Math.sign(to - from) * -7}-3.500v7z`} />
         </g>
       ))}
-      <text x={(from + (ends[0] ?? from)) / 2} y="12" class="middle">
+      <text x={Math.max(width / 2, Math.min(middle, from + room - width / 2))} y="12" class="middle">
         {label}
       </text>
     </>

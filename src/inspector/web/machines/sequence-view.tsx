@@ -43,12 +43,11 @@ export function SequenceView() {
   if (height > 0) top.current = Math.max(0, wantedTop, at - fit + 1);
   const visible = model.rows.slice(top.current, Math.min(count, top.current + fit));
   const picked = cursor.value === null ? null : (model.rows[at] ?? null);
-  // A trace may have a thousand nodes, so only the lifelines of the visible rows are drawn. In a live view all
-  // lifelines keep their places.
-  const used = new Set(
-    visible.flatMap(({ from, to, copies }) => [from, to, ...copies.map((copy) => copy.to)]),
-  );
-  const lines = [...model.lines.values()].filter(({ key }) => timeline.isLive || used.has(key));
+  // Only the lifelines of the visible rows are drawn. While the view follows live events, those that it has drawn keep their places.
+  const used = useMemo(() => new Set<string>(), [timeline, wanted, fit, cursor.value]);
+  for (const { kind, from, to } of visible.flatMap((row) => [row, ...row.copies]))
+    if (kind !== 'lost') used.add(from).add(to);
+  const lines = [...model.lines.values()].filter(({ key }) => used.has(key));
   const columns = columnsOf(lines, room, timeline.isLive);
   useLayoutEffect(() => frame.current?.style.setProperty('--column', `${columns.width}px`), [columns.width]);
   // The lifelines of a trace can be wider than the screen.
@@ -124,7 +123,7 @@ export function SequenceView() {
 }
 
 const nothingYet =
-  'No version has passed since the recording began. Publish a change, and see it pass from the request to the peers.';
+  'Nothing has happened since the recording began. Publish a change, and see it pass from the request to the peers.';
 
 function detailText(row: Row): string {
   return `${clockText(row.at)}  ${withLabels(JSON.stringify(detailOf(row), null, 1))}`;
