@@ -1,9 +1,11 @@
 /** The table of the daemon's own actors. The supervisor starts each, and replaces one that throws. */
-import type { DaemonActors, NodeSystem } from '../../actors/index.ts';
+import type { AnyActorRef } from 'xstate';
+import { type DaemonActors, type NodeSystem, supervise, whenStoreFails } from '../../actors/index.ts';
 import { failingDaemonActors } from '../../machines/index.ts';
+import type { ChildName } from '../../machines/supervisor/supervisor-context.ts';
 import type { NodeControl, Problem } from '../operator/index.ts';
 import type { Signer } from '../ports/index.ts';
-import { problemOf } from '../protocol/index.ts';
+import { problemEntry, problemOf } from '../protocol/index.ts';
 import type { NodeStore } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import { definitionsActor } from './definitions-actor.ts';
@@ -35,32 +37,62 @@ interface ActorParts {
   readonly warn: WarnProgram;
 }
 
+interface ActorRow {
+  /** False: this node does not run the actor. */
+  readonly logic: DaemonActors[string];
+  /** What the actor has found. `actor` is undefined while it does not run. */
+  problems(actor: AnyActorRef | undefined): readonly Problem[];
+}
+
+/** By name, which none of the supervisor's own children may have. */
+type ActorRows = { readonly [name: string]: ActorRow } & { readonly [Name in ChildName]?: never };
+
 // i[impl daemon.actors]
 export function daemonActors(
   { join, joinRefused, helper, notify, notifyAfter }: ActorOptions,
   parts: ActorParts,
-): DaemonActors {
+): ActorRows {
   const { system, control, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
   const refused = typeof joinRefused === 'function' ? apart(joinRefused) : undefined;
   const isHealed = () => store.notes().wayBack != null;
   const { supervisor } = system;
   return {
-    definitions: definitionsActor({ definitions, systemApps, apps: control.apps, supervisor, clock, log }),
-    dpkgWatch: helper !== undefined && dpkgWatchActor(systemApps.dpkg, clock, system.reportFacts),
-    notifier: provideNotifier({ system, control, store, clock, log }, { notify, notifyAfter }),
-    tokenJoin:
-      join !== undefined &&
-      provideTokenJoin({ join, endpoint, signer, control, store, random, log, warn, refused, isHealed }),
+    definitions: {
+      logic: definitionsActor({ definitions, systemApps, apps: control.apps, supervisor, clock, log }),
+      problems: () => [],
+    },
+    dpkgWatch: {
+      logic: helper !== undefined && dpkgWatchActor(systemApps.dpkg, clock, system.reportFacts),
+      problems: () => systemApps.dpkg.problems(),
+    },
+    notifier: {
+      logic: provideNotifier({ system, control, store, clock, log }, { notify, notifyAfter }),
+      problems: notifierProblems,
+    },
+    tokenJoin: {
+      logic:
+        join !== undefined &&
+        provideTokenJoin({ join, endpoint, signer, control, store, random, log, warn, refused, isHealed }),
+      problems: (actor) => tokenJoinProblems(actor, store),
+    },
   };
 }
 
-/** The problems that these actors have found, and those of an actor that keeps failing. */
-export function daemonActorProblems({ supervisor }: NodeSystem, store: NodeStore): readonly Problem[] {
-  return [
-    ...notifierProblems(supervisor.system.get('notifier')),
-    ...tokenJoinProblems(supervisor.system.get('tokenJoin'), store),
+/** Starts the actors. `problems` has what they have found, and names an actor that keeps failing. */
+export function runDaemonActors({ supervisor, reporter }: NodeSystem, rows: ActorRows) {
+  const entries = Object.entries<ActorRow>(rows);
+  const problems = (): readonly Problem[] => [
+    ...entries.flatMap(([name, row]) => row.problems(supervisor.system.get(name))),
     ...failingDaemonActors(supervisor.getSnapshot().context).map((actor) =>
       problemOf('actor-failing', actor),
     ),
   ];
+  // i[impl daemon.actors-reported]
+  reporter.daemonProblems = () =>
+    whenStoreFails(problems, () => []).flatMap(({ code }) => (problemEntry(code)?.ofMembers ? [code] : []));
+  const { close } = supervise(
+    supervisor,
+    Object.fromEntries(entries.map(([name, row]) => [name, row.logic])),
+  );
+  return { problems, close };
 }

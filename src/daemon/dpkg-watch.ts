@@ -2,7 +2,9 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { callbackActor } from '../../actors/index.ts';
+import type { Problem } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
+import { problemOf } from '../protocol/index.ts';
 
 const lookMs = 10_000;
 /** An undo gets this many looks to mend what its change has broken. */
@@ -33,6 +35,10 @@ export class DpkgWatch {
 
   constructor(directory = '/var/lib/dpkg') {
     this.#directory = directory;
+  }
+
+  problems(): readonly Problem[] {
+    return this.broken.length === 0 ? [] : [problemOf('dpkg-broken', this.broken)];
   }
 
   /** Returns whether `broken` has changed. */

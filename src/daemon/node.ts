@@ -4,7 +4,7 @@
  */
 
 import type { InspectionEvent, Observer } from 'xstate';
-import { type GroveSystem, shareKeys, supervise } from '../../actors/index.ts';
+import { type GroveSystem, shareKeys } from '../../actors/index.ts';
 import type { Inspector } from '../inspector/index.ts';
 import {
   type GroveSettings,
@@ -16,7 +16,7 @@ import {
 import { shippedMigrations } from '../store/index.ts';
 import type { Endpoint, TransportLimits } from '../transport/index.ts';
 import { noteEarlierKeyPlace } from './control/kept-recovery-key.ts';
-import { daemonActorProblems, daemonActors } from './daemon-actors.ts';
+import { daemonActors, runDaemonActors } from './daemon-actors.ts';
 import { DefinitionsDirectory, type DefinitionsOutcome } from './definitions-directory.ts';
 import { logApart } from './library/apart.ts';
 import { asAuthor } from './library/checked-control.ts';
@@ -176,9 +176,9 @@ async function openNode(options: NodeOptions, opened: OpenParts): Promise<Omit<S
   const systemApps = running.apps.system;
   const installed = () => systemApps.installed();
   const definitions = new DefinitionsDirectory(fingerprint, log, installed, system.reportRefusedFiles);
+  let actors: ReturnType<typeof runDaemonActors> | undefined;
   const partProblems = (): readonly Problem[] => [
-    ...[network, running, definitions, operators].flatMap((part) => part.problems()),
-    ...daemonActorProblems(system, store),
+    ...[network, running, definitions, operators, actors].flatMap((part) => part?.problems() ?? []),
     ...disk.problems(system),
   ];
   const refusedMachines = () => operators.server.refusedMachines();
@@ -202,7 +202,7 @@ async function openNode(options: NodeOptions, opened: OpenParts): Promise<Omit<S
   }
   // Started last, so that they stop before the parts that they use.
   const ofActors = { system, control, store, endpoint, signer, systemApps, definitions, log, warn };
-  opened.add(supervise(system.supervisor, daemonActors(options, ofActors)));
+  actors = opened.add(runDaemonActors(system, daemonActors(options, ofActors)));
 
   return {
     fingerprint,

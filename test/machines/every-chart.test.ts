@@ -43,5 +43,5 @@ it('every chart has a model that a test checks, except the listed ones', async (
 it('every chart is drawn in docs/machines.md and on the page', async () => {
   const drawn = await readMachines(root, (file) => import(join(root, 'machines', `${file}.ts`)));
   const missing = (await chartIds()).filter((id) => !drawn.some(({ machine }) => machine.id === id));
-  expect(missing, 'add the chart to scripts/draw-machines.mjs').toEqual([]);
+  expect(missing, 'end the name of the chart’s export in Machine').toEqual([]);
 });

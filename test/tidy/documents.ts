@@ -1,13 +1,21 @@
 /** Tables in the documentation against the lists in the code they describe, both ways. */
+import { dirname } from 'node:path';
 import { entriesOf, type Finding, isNode, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
 
 const operatorEvents = 'machines/grove-events.ts';
 
 /** machines/README.md lists every event of the machines and every wire message, and nothing else. */
 export function checkMachineEvents(tree: Tree): readonly Finding[] {
-  const files = [...tree.keys()].filter(
+  const paths = [...tree.keys()];
+  const eventFiles = paths.filter(
     (path) => /^machines\/([a-z/-]+-)?events\.ts$/.test(path) && path !== operatorEvents,
   );
+  // A chart without a file of events in its folder, such as the notifier's, declares them itself.
+  const charts = paths.filter(
+    (path) =>
+      /^machines\/.+-machine\.ts$/.test(path) && !eventFiles.some((file) => dirname(file) === dirname(path)),
+  );
+  const files = [...eventFiles, ...charts];
   const protocol = [
     'types',
     'gossip/broadcast-tree',

@@ -111,18 +111,13 @@ function hostOf(endpoint: Endpoint, transport: GroveLinks, systemApps: SystemApp
     name: ownHostname,
     addresses: () => transport.addresses(),
     helperState: () => systemApps.helperState(),
-    brokenPackages: () => systemApps.dpkg.broken,
     // To the actors, a move of the endpoint is a change of the network: they tell the members the new addresses.
     networkState: () => `${systemHost.networkState()}\n${endpoint.listening}`,
   };
 }
 
 function helperProblems(systemApps: SystemApps): readonly Problem[] {
-  const packages = systemApps.dpkg.broken;
-  return [
-    ...(systemApps.helperState() === 'silent' ? [problemOf('helper-silent', null)] : []),
-    ...(packages.length > 0 ? [problemOf('dpkg-broken', { packages })] : []),
-  ];
+  return systemApps.helperState() === 'silent' ? [problemOf('helper-silent', null)] : [];
 }
 
 function createSystem(

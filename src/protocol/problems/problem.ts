@@ -36,6 +36,19 @@ export function problemEntry(code: string): ProblemEntry | undefined {
   return Object.hasOwn(entries, code) ? entries[code] : undefined;
 }
 
+/** A leader's problems for the entries with `ofMembers`. `membersWith` names the members that report a code, or returns null. */
+export function problemsOfMembers(
+  membersWith: (code: ProblemCode) => string | null,
+): readonly Described<ProblemCode>[] {
+  return Object.entries(entries).flatMap(([name, { gravity, title, ofMembers }]) => {
+    const code = name as ProblemCode;
+    const members = ofMembers === undefined ? null : membersWith(code);
+    if (ofMembers === undefined || members === null) return [];
+    const { text, actions } = ofMembers(members);
+    return [{ code, message: text, gravity, title, actions }];
+  });
+}
+
 /** The words for the most important of a member's problems that lead to this state. */
 export function reportedWords(
   state: ProblemEntry['memberIs'],

@@ -1,10 +1,13 @@
 /** The actors that the daemon adds to the supervisor, on whole nodes with a virtual clock. */
 import { expect, it, onTestFinished } from 'vitest';
 import { type AnyActorRef, createMachine, fromCallback } from 'xstate';
-import { callbackActor, supervise } from '../../../actors/index.ts';
-import { daemonActorProblems } from '../../../src/daemon/daemon-actors.ts';
+import { callbackActor, nodeSystemOf, supervise } from '../../../actors/index.ts';
+import { runDaemonActors } from '../../../src/daemon/daemon-actors.ts';
+import { problemOf } from '../../../src/protocol/index.ts';
 import { TestGrove } from '../../actors/test-grove.ts';
 import { codesOf, expectToFollow, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';
+
+const patient = { timeout: 30_000 };
 
 function mistake(): never {
   throw new Error('a mistake of ours');
@@ -26,17 +29,20 @@ function brittle() {
 function nodeOnVirtualClock() {
   const grove = new TestGrove();
   onTestFinished(() => grove.close());
-  const { system, store } = grove.node(1);
+  const { system } = grove.node(1);
   const child = (name: string): AnyActorRef => system.supervisor.system.get(name);
-  const problems = () => daemonActorProblems(system, store).map(({ message }) => message);
-  return { grove, supervisor: system.supervisor, child, problems };
+  return { grove, system, supervisor: system.supervisor, child };
 }
 
 // i[verify daemon.actors-fail]
 it('an actor that keeps throwing is cleaned up, replaced ever later, and a problem until it has worked for a minute', () => {
-  const { grove, supervisor, child, problems } = nodeOnVirtualClock();
+  const { grove, system, supervisor, child } = nodeOnVirtualClock();
   const { counts, logic } = brittle();
-  supervise(supervisor, { brittle: logic, unused: false });
+  const actors = runDaemonActors(system, {
+    brittle: { logic, problems: () => [] },
+    unused: { logic: false, problems: () => [] },
+  });
+  const problems = () => actors.problems().map(({ message }) => message);
   for (const [failures, pauseMs] of [1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 64_000].entries()) {
     expect(problems()).toHaveLength(failures < 3 ? 0 : 1);
     child('brittle').send({ type: 'anything' });
@@ -88,6 +94,24 @@ it('nodes whose actors throw at every start go on publishing and applying', asyn
       'actor-failing',
       'actor-failing',
     ]);
+});
+
+// i[verify daemon.actors-reported] i[verify app.dpkg-broken]
+it('the leader has the problem of a member’s actor while it lasts, if the table has words for that', async () => {
+  const [leader, member] = (await groveOf('clinic')) as [OperatedNode, OperatedNode];
+  const shown = () => leader.control.status().problems.filter(({ code }) => code === 'dpkg-broken');
+  const local = problemOf('notify-failing', { failures: 3, cause: 'status 500' });
+  let found = [problemOf('dpkg-broken', ['till']), local];
+  const system = nodeSystemOf(member.system);
+  runDaemonActors(system, { watch: { logic: callbackActor(() => {}), problems: () => found } });
+  expect(system.reporter.daemonProblems()).toEqual(['dpkg-broken']);
+  system.reportFacts();
+  await expect
+    .poll(shown, patient)
+    .toMatchObject([{ message: expect.stringContaining('packages on clinic,') }]);
+  found = [];
+  system.reportFacts();
+  await expect.poll(shown, patient).toEqual([]);
 });
 
 // i[verify daemon.actors]
