@@ -192,6 +192,25 @@ describe('the past that a page gets', () => {
     expect(later.join(' ')).toBe('publish payload.verified payload.rejected gap go ask answered');
   });
 
+  it('goes on after a dial attempt has failed at its creation', () => {
+    const failures: unknown[] = [];
+    const broken = setup({}).createMachine({ id: 'dialAttempt', context: mistake });
+    const dialling = setup({ actors: { broken } }).createMachine({
+      initial: 'idle',
+      states: {
+        idle: { on: { go: 'dialling' } },
+        dialling: { invoke: { src: 'broken', id: 'dial', onError: 'idle' } },
+      },
+    });
+    const actor = createActor(dialling).start();
+    const idle = () => {};
+    const recorder = new FlightRecorder(actor as unknown as Inspectable, systemClock, idle, idle, (error) =>
+      failures.push(error),
+    );
+    actor.send({ type: 'go' });
+    expect([failures, story(recorder.past())]).toEqual([[], ['go', 'xstate.error.actor.dial']]);
+  });
+
   it('is bounded in bytes', () => {
     const { actor, recorder } = record();
     const rejected = { type: 'payload.rejected', reason: 'x'.repeat(200), secret: '' } as const;

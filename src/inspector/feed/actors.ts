@@ -64,7 +64,8 @@ export function actorsBelow(
 
 /** The member that a statechart and its callback actors are about: the peer of a link, or the target of a dial. */
 function peerOf(actor: InspectedActor | null): PeerOfActor | null {
-  if (actor === null) return null;
+  // An actor that fails at its creation has no context.
+  if (actor === null || snapshotOf(actor).status === 'error') return null;
   const context = snapshotOf(actor).context ?? {};
   if (machineOf(actor) === 'peer') {
     const { fingerprint, direction } = context as unknown as PeerOfActor;

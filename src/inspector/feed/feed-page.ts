@@ -10,6 +10,7 @@ import type {
   EventRecord,
   FeedFrame,
   FeedRequest,
+  Past,
   ReachedMark,
 } from '../contract.ts';
 import {
@@ -210,9 +211,11 @@ export class FeedPage implements FeedReader {
     const { next } = recorder;
     this.#cursor = next;
     // A page that subscribes again and again without reading must not make the node buffer the past each time.
-    const getsPast = lost === 0 && this.#socket.bufferedAmount <= waitingBytesMax;
-    const earlier = getsPast ? { last_publish: recorder.lastPublish(), past: recorder.past() } : {};
-    this.#send({ type: 'actors', now, next, actors: this.#hub.actors(), ...earlier });
+    const isFull = this.#socket.bufferedAmount > waitingBytesMax;
+    const gap: Past = { records: [{ kind: 'gap', at: now }], actors: [] };
+    const past = () =>
+      isFull ? { past: gap } : { last_publish: recorder.lastPublish(), past: recorder.past() };
+    this.#send({ type: 'actors', now, next, actors: this.#hub.actors(), ...(lost === 0 && past()) });
     if (lost > 0) this.#send({ type: 'records', now, first: next, lost, records: [] });
     this.#changed = new Set(this.#watched);
   }
