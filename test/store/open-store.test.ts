@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Connection } from '../../src/store/database.ts';
 import { openStore, StoreError } from '../../src/store/index.ts';
 import { toStoreError } from '../../src/store/store-error.ts';
@@ -128,14 +128,23 @@ describe('files', () => {
 describe('connections', () => {
   // g[verify store.durable]
   it('flush every commit of the durable kind and log ahead of writing', () => {
-    const connection = new Connection({ path: file, durability: 'full' });
-    connection.useWriteAheadLog();
-    expect(connection.pragma('synchronous')).toBe(2);
-    expect(connection.pragma('journal_mode')).toBe('wal');
-    expect(connection.pragma('foreign_keys')).toBe(1);
-    expect(connection.pragma('fullfsync')).toBe(1);
-    expect(connection.pragma('checkpoint_fullfsync')).toBe(1);
-    connection.close();
+    const store = openStore({ directory: directory.path });
+    // An event is not flushed, so the commit has to turn the flushes on again.
+    store.appendEvents([event(1)]);
+    const write = vi.spyOn(Connection.prototype, 'write');
+    onTestFinished(() => write.mockRestore());
+    store.commitPayload(payloadCommit(1));
+    const [connection] = write.mock.contexts as Connection[];
+    const pragmas = {
+      synchronous: 2,
+      journal_mode: 'wal',
+      foreign_keys: 1,
+      fullfsync: 1,
+      checkpoint_fullfsync: 1,
+    };
+    const found = Object.keys(pragmas).map((name) => [name, connection?.pragma(name)]);
+    expect(Object.fromEntries(found)).toEqual(pragmas);
+    store.close();
   });
 
   // g[verify store.durable] g[verify store.flush-later]
