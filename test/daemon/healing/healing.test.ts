@@ -140,7 +140,12 @@ describe('a member whose database is gone', () => {
         on_change: shell('cat program >> starts'),
         render: [{ target: join(machine, 'wall.conf'), template: program }],
         // The first start after the new program does not bring the service up.
-        confirm: { command: shell('wc -l < starts | grep -q [15]'), link: true, for: '0s', within: '3s' },
+        confirm: {
+          command: shell('wc -l < starts | tee -a probed | grep -q [15]'),
+          link: true,
+          for: '0s',
+          within: '3s',
+        },
       };
       writeFileSync(file, JSON.stringify(wall));
       return site.run('apps', 'apply', file);
@@ -157,6 +162,8 @@ describe('a member whose database is gone', () => {
     destroyDatabase(dataDir);
     await start();
     await soon(() => expect(read('starts')).toBe('old\nnew\nnew\nold\nold\n'));
+    // The probation of the fifth start has one probe, and that passes.
+    await soon(() => expect(read('probed')).toMatch(/\n4\n5\n$/));
   });
 
   // g[verify healing.withdrawn]
