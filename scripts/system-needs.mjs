@@ -34,6 +34,8 @@ const needs = [
   { name: 'curl', packages: 'curl' },
   { name: 'ip', packages: 'iproute2' },
   { name: 'nft', packages: 'nftables' },
+  { name: 'unshare', packages: 'util-linux' },
+  { name: 'mount', packages: 'mount' },
   { name: 'systemd-analyze', packages: 'systemd' },
   ...['cryptography', 'dotenv'].map((module) => ({
     name: `Python's ${module}`,

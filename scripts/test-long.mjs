@@ -65,6 +65,11 @@ const steps = [
     env: { KILL_ROUNDS: share(60), APPS_KILL_ROUNDS: share(60), LONG_RUN: '1' },
   },
   {
+    title: 'the guarantees from outside, with real nodes, clients and faults',
+    script: join(root, 'scripts/test-outside.mjs'),
+    options: ['--seed', newSeed(), '--seeds', share(50)],
+  },
+  {
     title: 'passwords and values through every template helper',
     script: vitest,
     options: [

@@ -1,0 +1,61 @@
+/** All that the checker can find: breaches of docs/guarantees.md, and the exceptions that this page states. */
+
+/** `canHeal`: the promise is about the end of a run, so a longer history may keep it. */
+export const breachTable = {
+  'a node died by itself': { canHeal: false },
+  'no rightful leader signed a version': { canHeal: false },
+  'a number has two contents': { canHeal: false },
+  'a fork was not reported': { canHeal: true },
+  'a node returned to an older version': { canHeal: false },
+  'a change was undone without a stated cause': { canHeal: false },
+  'an undone change is not named': { canHeal: true },
+  'a change in force is named as undone': { canHeal: true },
+  'an ok was lost without a stated cause': { canHeal: true },
+  'an ok names the wrong version': { canHeal: false },
+  'a refused change was published': { canHeal: false },
+  'a compare-and-set built on another version': { canHeal: false },
+  'a restored leader answered ok without a member': { canHeal: false },
+  'after the faults, not just the one leader answers ok': { canHeal: false },
+  'a member was called up to date without the version': { canHeal: false },
+  'a member did not get the newest version': { canHeal: true },
+  'a watcher did not get the newest values': { canHeal: true },
+  'params are not those of the version': { canHeal: false },
+  'a watcher got values of two versions': { canHeal: false },
+  'a watcher returned to an older value': { canHeal: false },
+  'a node lost its last values': { canHeal: false },
+  'a revoked member got a later version': { canHeal: false },
+  'a revoked member read a later value': { canHeal: false },
+} as const;
+
+/** Each exception with the words in which the page states it. A test finds them there. */
+export const exceptionTable = {
+  takeover: 'A takeover sets aside the versions that the new leader lacks',
+  'a better-ranked takeover': "So does a better-ranked standby's takeover",
+  "a former leader's hand-over": 'former leader that hands over',
+  'a withdrawn grant': 'or withdraws a grant, cancels the takeover',
+  'a revoked leader takes the grove back': 'A revoked former leader can take the grove back',
+  recovery: 'A recovery leaves out the versions after the one that you choose',
+  fork: "The other version's changes are undone",
+  'a restored leader': "either side's changes can be undone",
+  'a lost disk': 'What only the lost disk had is gone unnoticed',
+  'a number with other content': 'a number can return with other content',
+  'expect_seq on other content': 'which `expect_seq` does not notice',
+  'an undone removal': 'a takeover or a restore can undo the removal',
+  'a loss that cannot be named': 'some other losses cannot be named',
+} as const;
+
+export type Breach = keyof typeof breachTable;
+export type Exception = keyof typeof exceptionTable;
+
+export type Finding = ({ readonly breach: Breach } | { readonly exception: Exception }) & {
+  readonly at: { readonly atMs: number; readonly node: number };
+  readonly detail: string;
+};
+
+export function breach(kind: Breach, at: Finding['at'], detail: string): Finding {
+  return { breach: kind, at, detail };
+}
+
+export function stated(kind: Exception, at: Finding['at'], detail: string): Finding {
+  return { exception: kind, at, detail };
+}

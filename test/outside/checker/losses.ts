@@ -1,0 +1,142 @@
+/**
+ * Judges lost changes. A node that steps to a newer version without one of its writes or removals has lost that change. The place
+ * where the two versions part in the order of versions shows what caused the loss, and the page must state that cause.
+ */
+import type { EntryOf } from '../history.ts';
+import { breach, type Exception, type Finding, stated } from './findings.ts';
+import type { Observed, Step } from './observed.ts';
+import { firstDifference, isOlder, type Version } from './versions.ts';
+
+interface Loss extends Step {
+  /** Marks of writes, and labels of removed members. */
+  readonly changes: readonly string[];
+  readonly cause: Exception | null;
+}
+
+export function* judgeLosses(run: Observed): Iterable<Finding> {
+  const losses = lossesOf(run);
+  for (const loss of losses)
+    if (loss.cause === null)
+      yield breach('a change was undone without a stated cause', loss, describe(run, loss));
+  for (const request of run.all('request')) {
+    const { mark, outcome } = request;
+    if (mark === undefined || outcome !== 'ok' || run.final.marks.has(mark)) continue;
+    const loss = losses.findLast(({ changes }) => changes.includes(mark));
+    const cause = loss === undefined ? causeOfUnseenLoss(run, request, mark) : loss.cause;
+    yield cause === null
+      ? breach('an ok was lost without a stated cause', request, mark)
+      : stated(cause, request, `the ok of ${mark} was lost`);
+  }
+  yield* judgeNaming(run, losses);
+}
+
+function lossesOf(run: Observed): Loss[] {
+  const labels = run.all('request').flatMap(({ removes }) => removes ?? []);
+  const hasRemoved = (version: Version, label: string) =>
+    !hasLabel(version, label) &&
+    run.versions.some(
+      (earlier) => hasLabel(earlier, label) && earlier.seq < version.seq && buildsOn(version, earlier),
+    );
+  return run.steps.flatMap((step) => {
+    const { from, to } = step;
+    const changes = [
+      ...[...from.marks].filter((mark) => !to.marks.has(mark)),
+      ...labels.filter((label) => hasLabel(to, label) && hasRemoved(from, label)),
+    ];
+    if (changes.length === 0 || isOlder(to.order, from.order)) return [];
+    return { ...step, changes, cause: causeOf(run, from, to, changes) };
+  });
+}
+
+/** A node may have skipped the version that lost the changes, as when a former leader takes the grove back from its successor. */
+function causeOf(run: Observed, from: Version, to: Version, changes: readonly string[]): Exception | null {
+  const skipped = run.versions.filter(
+    (version) =>
+      isOlder(from.order, version.order) &&
+      isOlder(version.order, to.order) &&
+      changes.every((change) => isUndoneIn(version, change)),
+  );
+  return (
+    [to, ...skipped].map((newer) => causeOfParting(run, from, newer)).find((cause) => cause !== null) ?? null
+  );
+}
+
+function causeOfParting(run: Observed, from: Version, to: Version): Exception | null {
+  const index = firstDifference(from.order, to.order);
+  const criterion = to.order[index];
+  if (criterion === undefined) return null;
+  const { name, value, leader } = criterion;
+  if (name === 'recovery') return 'recovery';
+  if (name === 'issue' && from.order[index + 1]?.value === 1)
+    return run.lists(from, run.nodeOf(leader))
+      ? 'a withdrawn grant'
+      : 'a revoked leader takes the grove back';
+  // A hand-over has the rank 0.
+  if (name === 'successor' && to.order[index + 1]?.value !== 0) return 'takeover';
+  if (name === 'rank') return value === 0 ? "a former leader's hand-over" : 'a better-ranked takeover';
+  // One leader has signed both ways, such as two hand-overs. Only a restore lets it forget the first.
+  if (!run.wasRestoredBefore(leader, from, to)) return null;
+  return name === 'hash' ? 'fork' : 'a restored leader';
+}
+
+/** For a write that is not in force, although no node was seen to step away from it. */
+function causeOfUnseenLoss(run: Observed, write: EntryOf<'request'>, mark: string): Exception | null {
+  const holders = run.reads.filter(({ version }) => version.marks.has(mark));
+  const before = run.reads.findLast(({ node, atMs }) => node === write.node && atMs < write.atMs)?.version;
+  const after = run.readAfter(write.node, write.atMs)?.version;
+  // A version that was replaced at once may have gone unread.
+  if (holders.length === 0 && before !== undefined && after !== undefined) {
+    const cause = isOlder(before.order, after.order) ? causeOf(run, before, after, [mark]) : null;
+    if (cause !== null) return cause;
+  }
+  const keepers = [write, ...holders].filter(({ node, atMs }) => !run.wasRestored(node, atMs));
+  if (keepers.length === 0) return 'a lost disk';
+  // Revoked nodes are sent no newer version, so they keep the write.
+  const kept = holders.at(-1)?.version;
+  if (kept === undefined || keepers.some(({ node }) => run.lists(run.final, node))) return null;
+  return causeOf(run, kept, run.final, [mark]);
+}
+
+/** A change that a member held stays in force, or the leader names it as undone. */
+function* judgeNaming(run: Observed, losses: readonly Loss[]): Iterable<Finding> {
+  const { final } = run;
+  const leader = run.nodeOf(final.leader);
+  const verdict = run.all('verdict').findLast(({ node }) => node === leader);
+  for (const change of new Set(losses.flatMap(({ changes }) => changes))) {
+    if (!isUndoneIn(final, change)) continue;
+    const held = losses.filter(({ changes }) => changes.includes(change));
+    const [first] = held;
+    if (first !== undefined && hasLabel(final, change)) yield stated('an undone removal', first, change);
+    // The operator of a recovery chooses what it leaves out.
+    if (held.some(({ cause, to, node }) => cause === 'recovery' && run.nodeOf(to.leader) === node)) continue;
+    const witness = held.findLast(({ node, atMs }) => run.lists(final, node) && !run.wasRestored(node, atMs));
+    if (witness === undefined || verdict?.undone.includes(change)) continue;
+    const { from, to } = witness;
+    // A restored leader published over the change, and the present leader never had its own version with that number.
+    const cannotBeNamed =
+      from.term === to.term && (final.leader !== to.leader || run.wasRestored(leader, to.atMs));
+    const detail = describe(run, { ...witness, changes: [change] });
+    yield cannotBeNamed
+      ? stated('a loss that cannot be named', witness, detail)
+      : breach('an undone change is not named', witness, detail);
+  }
+  const inForce = verdict?.undone.filter((change) => final.marks.has(change)) ?? [];
+  if (verdict !== undefined && inForce.length > 0)
+    yield breach('a change in force is named as undone', verdict, inForce.join(', '));
+}
+
+export function buildsOn(later: Version, earlier: Version): boolean {
+  return [...earlier.marks].every((mark) => later.marks.has(mark));
+}
+
+function isUndoneIn(version: Version, change: string): boolean {
+  return change.startsWith('mark-') ? !version.marks.has(change) : hasLabel(version, change);
+}
+
+function hasLabel({ members }: Version, wanted: string): boolean {
+  return members.some(({ label }) => label === wanted);
+}
+
+function describe(run: Observed, { from, to, changes }: Loss): string {
+  return `${run.name(to)} replaced ${run.name(from)} without ${changes.join(', ')}`;
+}
