@@ -1,4 +1,5 @@
 /** The request of `confirm.http`. The status of the answer alone decides. */
+import { byName } from '../files/index.ts';
 import type { ActionOutcome, HttpProbeRequest } from '../ports/index.ts';
 import { deliver, failed } from './action-failure.ts';
 import { fillHttpAddress, type HttpAddress } from './http-address.ts';
@@ -49,6 +50,7 @@ async function statusOf({ isSecure, ...place }: HttpAddress, signal: AbortSignal
     // Node's shared agent may use a proxy, or keep a connection to a process that no longer listens.
     const request = get({
       ...place,
+      ...byName(place.host, signal),
       agent: false,
       signal,
       headers: { accept: '*/*', 'user-agent': 'grove' },

@@ -1,4 +1,4 @@
-/** Writes files so that they are whole or absent after a crash, and reads files that people have written. */
+/** Writes files so that they are whole or absent after a crash, and reads files that people have written. Also asks the system for users and host names. */
 
 export { bytesOf, type Content, contentOf, withFileContent } from './content.ts';
 export { makeDirectory } from './directory.ts';
@@ -13,6 +13,7 @@ export {
 } from './durable-file.ts';
 export { errorCode, fileReason, writeReason } from './file-reason.ts';
 export { closeToGroup, isGroupVolume } from './group-volume.ts';
+export { byName, lookUpMsMax, lookUpName } from './name-look-up.ts';
 export { dropPageCache } from './page-cache.ts';
 export { pidFileName, readPid, runningPid } from './pid-file.ts';
 export { expandHome, homeDirectory, readBytes, readBytesUpTo, readTextFile } from './read-text.ts';

@@ -3,11 +3,10 @@
  * addresses a moment apart. IP addresses are dialled unchanged.
  */
 
-import { errorCode } from '../files/index.ts';
+import { errorCode, lookUpMsMax, lookUpName } from '../files/index.ts';
 import type { DialFailure } from '../ports/transport.ts';
 import { formatAddress, type NamedAddress, parseAddress, parseNamedAddress } from '../protocol/index.ts';
 import { notOfferedIn } from './close-reasons.ts';
-import { lookUpMsMax, lookUpName } from './name-look-up.ts';
 import type { TransportTimers } from './timers.ts';
 import type { Connection, DialTarget, Endpoint } from './types.ts';
 

@@ -30,6 +30,14 @@ it('posts only the text, with the user and the password of the URL, and follows 
   expect(await post(receiver.url.replace('http', 'https'))).toBe('EPROTO');
 });
 
+// i[verify notify.post]
+it('reads a `%` that begins no escape in the password as itself', async () => {
+  const receiver = await startReceiver();
+  const url = receiver.url.replace('//', '//ana:100%s@f%65%@');
+  expect(await postMessage(url, 'kia ora', new AbortController().signal)).toBeNull();
+  expect(receiver.requests[0]?.headers.authorization).toBe(`Basic ${btoa('ana:100%s@fe%')}`);
+});
+
 // i[verify notify.secret] i[verify notify.failing]
 it('shows a delivery that keeps failing as a problem, and the URL in no log, answer, actor or bug report', async () => {
   const receiver = await startReceiver();

@@ -40,6 +40,43 @@ it.skipIf(!canSeparate())(
   },
 );
 
+// t[verify dial.by-name]
+it.skipIf(!canSeparate())(
+  'a message and `confirm.http` wait for a slow handshake on a line without IPv6, and a name that hangs delays no stop',
+  async () => {
+    const place = createPlace();
+    onTestFinished(() => place.clear());
+    const files = {
+      'resolv.conf': 'nameserver 127.0.0.1\noptions timeout:30 attempts:5\n',
+      hosts: '127.0.0.1 chat.test\n2001:db8::1 chat.test\n',
+    };
+    const mounts = Object.entries(files).map(([name, text]) => {
+      writeFileSync(place.directory(name), text);
+      return `mount --bind ${place.directory(name)} /etc/${name};`;
+    });
+    // The first packet of each handshake is lost, and the system repeats it after a second.
+    const slow = `table inet line { chain input { type filter hook input priority 0; tcp dport 80 tcp flags == syn numgen inc mod 2 == 0 drop; }; }`;
+    const prepare = `ip link set lo up; nft "$0"; ${mounts.join('')} exec "$@"`;
+    const program = [process.execPath, join(import.meta.dirname, 'programs/requests-by-name.mjs')];
+    const { stdout } = await promisify(execFile)(
+      'unshare',
+      [
+        '--map-root-user',
+        '--net',
+        '--mount',
+        'sh',
+        '-ec',
+        prepare,
+        slow,
+        ...program,
+        join(dirname(daemonProgram), '..'),
+      ],
+      { timeout: deadlineMs, killSignal: 'SIGKILL' },
+    );
+    expect(JSON.parse(stdout)).toEqual({ posted: null, probed: { ok: true, result: 200 } });
+  },
+);
+
 // t[verify dial.look-up]
 it.skipIf(!canSeparate())(
   '`join`, `--host` and `doctor` wait for a name that resolves after six seconds',

@@ -4,6 +4,7 @@
  * would delay the exit. The child lives only while an answer is awaited.
  */
 import type { ChildProcess } from 'node:child_process';
+import type { LookupFunction } from 'node:net';
 
 type Answer = { readonly name: string } & ({ readonly addresses: string[] } | { readonly code: string });
 
@@ -26,6 +27,8 @@ process.on('message', (name) => {
 
 /** The system asks its second name server after five seconds, and gives up much later when none answers. */
 export const lookUpMsMax = 10_000;
+/** Node drops the attempt at each address but the last after this time. Its own 250 ms are too short for a satellite line. */
+const attemptMs = 2_000;
 
 const waiting = new Set<{ readonly name: string; settle(answer: Answer): void }>();
 let child: ChildProcess | null = null;
@@ -52,6 +55,27 @@ export function lookUpName(name: string, signal: AbortSignal): Promise<readonly 
     // A child that could not start has no channel, and reports why.
     if (child.connected) child.send(name);
   });
+}
+
+// t[impl dial.by-name]
+/** The options for a TCP connection or an HTTP request to `host`. The look-up ends when `signal` aborts. */
+export function byName(host: string, signal: AbortSignal) {
+  const lookup: LookupFunction = (name, _options, found) => {
+    lookUpName(name, signal).then(
+      (ips) =>
+        found(
+          null,
+          ips.map((address) => ({ address, family: address.includes(':') ? 6 : 4 })),
+        ),
+      (error) => found(error, []),
+    );
+  };
+  // The system knows `localhost` without a name server, and a health check that asks every few seconds should start no process.
+  return {
+    autoSelectFamily: true,
+    autoSelectFamilyAttemptTimeout: attemptMs,
+    ...(host !== 'localhost' && { lookup }),
+  };
 }
 
 function startChild(): ChildProcess {
