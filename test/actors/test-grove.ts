@@ -88,6 +88,7 @@ export interface NodeOptions {
   readonly files?: GroveSystemOptions['files'];
   readonly inspect?: GroveSystemOptions['inspect'];
   readonly metered?: boolean;
+  readonly host?: Partial<GroveSystemOptions['ports']['host']>;
   /** Before anything runs. */
   readonly prepare?: (hooks: SimulatedHooks) => void;
 }
@@ -207,7 +208,7 @@ export class TestNode {
         transport: options.wrapTransport?.(this.transport) ?? this.transport,
         store: options.wrapStore?.(this.store) ?? this.store,
         signer: this.signer,
-        host: { networkState: () => '' },
+        host: { networkState: () => '', ...options.host },
         runner: this.hooks,
         actions: this.hooks,
         changes: this.hooks.changes(this.store.apps),

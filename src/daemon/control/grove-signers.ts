@@ -69,13 +69,8 @@ export function signersProblems(parts: ControlSources): readonly Problem[] {
   const reporting = reportingMembers(parts, payload);
   const newest = newestList(payload, reporting);
   if (newest === null) return [];
-  const labelsOf = (isMeant: (member: Reporting) => boolean) =>
-    reporting
-      .filter(isMeant)
-      .map(({ label }) => label)
-      .sort(naturalOrder);
-  const differing = labelsOf(({ details }) => stateOf(listOf(details), newest) === 'differs');
-  const silent = labelsOf(
+  const differing = reporting.filter(({ details }) => stateOf(listOf(details), newest) === 'differs');
+  const silent = reporting.filter(
     ({ fingerprint, details }) =>
       details !== null &&
       listOf(details) === null &&
@@ -83,7 +78,13 @@ export function signersProblems(parts: ControlSources): readonly Problem[] {
   );
   if (differing.length + silent.length === 0) return [];
   const list = `${signersText(shownSigners(newest.list))}, ${newest.source}`;
-  return [problemOf('signers-differ', { differing, silent }, list)];
+  const labelsOf = (some: readonly Reporting[]) => some.map(({ label }) => label).sort(naturalOrder);
+  const problem = problemOf(
+    'signers-differ',
+    { differing: labelsOf(differing), silent: labelsOf(silent) },
+    list,
+  );
+  return [{ ...problem, fingerprints: [...differing, ...silent].map(({ fingerprint }) => fingerprint) }];
 }
 
 /** The keys that a member trusts; null when it does not say. */

@@ -24,7 +24,8 @@ const reportAgeMsMax = relayTimes.pulse + futureToleranceMs;
 export function clockProblems(parts: ControlSources): readonly Problem[] {
   const { standing } = parts.system.supervisor.getSnapshot().context;
   if (standing === null) return [];
-  const differences = standing.role === 'leader' ? ofMembers(parts) : ofLeader(parts);
+  if (standing.role === 'leader') return ofMembers(parts);
+  const differences = ofLeader(parts);
   return differences === null ? [] : [problemOf('created-in-future', { differences })];
 }
 
@@ -35,9 +36,9 @@ function ofLeader(parts: ControlSources): string | null {
   return `the leader's clock is ${differenceText(aheadMs)} this node's`;
 }
 
-function ofMembers(parts: ControlSources): string | null {
+function ofMembers(parts: ControlSources): readonly Problem[] {
   const payload = currentPayload(parts);
-  if (payload === null) return null;
+  if (payload === null) return [];
   const { startedMs, wallOffsetMs } = parts.system.reporter;
   const freshFromMs = Math.max(startedMs, parts.clock.monotonicMs() - reportAgeMsMax);
   const createdMs = parseTimestamp(payload.created_at) ?? 0;
@@ -54,14 +55,15 @@ function ofMembers(parts: ControlSources): string | null {
       links.has(fp) ? cameMs - relayTimes.pulse : Number.NEGATIVE_INFINITY,
     );
     const differs = saidMs > cameMs + futureToleranceMs || saidMs < earliestMs - futureToleranceMs;
-    return differs ? [{ name: label || shortFingerprint(fp), aheadMs: saidMs - cameMs }] : [];
+    return differs ? [{ fp, name: label || shortFingerprint(fp), aheadMs: saidMs - cameMs }] : [];
   });
-  if (differing.length === 0) return null;
+  if (differing.length === 0) return [];
   const shown = differing
     .slice(0, membersShownMax)
     .map(({ name, aheadMs }) => `the clock of ${name} is ${differenceText(aheadMs)} this node's`);
   const more = differing.length > shown.length ? `; ${differing.length - shown.length} more differ` : '';
-  return `${shown.join('; ')}${more}`;
+  const problem = problemOf('created-in-future', { differences: `${shown.join('; ')}${more}` });
+  return [{ ...problem, fingerprints: differing.map(({ fp }) => fp) }];
 }
 
 function differenceText(aheadMs: number): string {

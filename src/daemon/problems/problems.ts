@@ -286,7 +286,9 @@ export function peersBehind(parts: ControlSources): readonly Problem[] {
       if (theirs >= seq || linkedMs < linkedMsMin || now - lackingSince(parts, theirs) < behindMsMin)
         return [];
       const name = labels.get(fingerprint) ?? shortFingerprint(fingerprint);
-      return [problemOf('peer-behind', { name, fingerprint, theirs }, seq)];
+      return [
+        { ...problemOf('peer-behind', { name, fingerprint, theirs }, seq), fingerprints: [fingerprint] },
+      ];
     })
     .slice(0, peersShownMax);
 }

@@ -65,9 +65,10 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
     .slice(0, membersMax);
   return [
     ...problems,
-    ...open.map(({ label, healing }) =>
-      problemOf('store-healed', factsOf(healing), { label, id: healing.id }),
-    ),
+    ...open.map(({ fp, label, healing }) => ({
+      ...problemOf('store-healed', factsOf(healing), { label, id: healing.id }),
+      fingerprints: [fp],
+    })),
   ];
 }
 

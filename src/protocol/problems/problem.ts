@@ -17,6 +17,8 @@ export type Described<Code> = {
   readonly title?: string;
   /** The commands of `message`. */
   readonly actions?: readonly Action[];
+  /** The members that have the problem, where this node has found it out and their own reports need not name it. */
+  readonly fingerprints?: readonly string[];
 };
 
 type Facts = { [Code in keyof Table]: Parameters<Table[Code]['words']> };
