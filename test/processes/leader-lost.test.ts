@@ -98,6 +98,8 @@ describe('a grove whose leader is lost', () => {
         changes: [expect.objectContaining({ new_value: 'mine' })],
       }),
     );
+    const refused = await old.ctl('grove', 'param', 'set', 'motd', 'mine again', '--force');
+    expect(refused.stderr).toContain('not the leader');
   });
 
   // g[verify terms.hand-over] g[verify terms.who-may-sign]
