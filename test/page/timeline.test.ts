@@ -328,6 +328,18 @@ describe('a trace', () => {
     expect(model.rows.filter(({ label }) => label === 'hello').map(({ at }) => at)).toEqual([0, 3]);
   });
 
+  // w[verify view.folded]
+  it('shows what the plan of the simulation does', () => {
+    const { timeline } = readTrace(
+      '{"at":1,"node":"world","event":"break-links","detail":""}',
+      'a',
+      machines,
+    );
+    const model = new SequenceRows(timeline, openFilter);
+    model.update();
+    expect(model.rows.map(({ label }) => label)).toEqual(['break-links']);
+  });
+
   // w[verify view.trace]
   it('reads a trace file with unknown lines in it', () => {
     const text = [
