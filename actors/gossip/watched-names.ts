@@ -28,6 +28,11 @@ export class WatchedNames {
     };
   }
 
+  /** Whether a watcher follows this name now. */
+  has(name: string): boolean {
+    return [...this.#watchers].some((names) => names.includes(name));
+  }
+
   // g[impl trial.watched-names]
   /** The names for a report that is made now. One name above the bound shows that there are too many. */
   list(nowMs: number): readonly string[] | undefined {

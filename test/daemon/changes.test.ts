@@ -97,6 +97,23 @@ describe('the --wait of a change', () => {
     ]);
     await leader.run('unset', 'ntp-server', '--wait', '--all');
   });
+
+  // i[verify settings.unfollowed] i[verify settings.concerns] g[verify report.followers]
+  it('counts watchers as followers, in a grove without apps and in one with apps', async () => {
+    const [leader, site] = (await groveOf('site')) as Three;
+    await leader.run('set', 'motd', 'one');
+    for (const node of [leader, site]) node.watch(['motd', 'db-host'], () => {});
+    leader.watch('own', () => {});
+    await expect.poll(() => leader.json('params'), { timeout: 30_000 }).toMatchObject([{ followers: 2 }]);
+    expect(await leader.run('set', 'motd', 'two')).toContain('2 members follow motd');
+    expect(await leader.run('set', 'unwatched', 'x')).not.toContain('follow');
+
+    await install(site, 'clock', 'ntp-server');
+    await until(leader, 'site', { apps: { followed: 1 } });
+    for (const name of ['db-host', 'own'])
+      expect(await leader.run('set', name, 'x')).not.toContain('warning');
+    expect(await leader.run('set', 'db-hots', 'x')).toMatch(/warning: .*db-hots.*db-host/);
+  });
 });
 
 // i[verify ctl.apply-turns]

@@ -1,4 +1,4 @@
-/** Which members follow a changed param, and which params no app follows, by the members' reports. */
+/** Which members follow a changed param, and which params no member follows, in an app or a watcher, by the members' reports. */
 import { verdictsOf } from '../../../actors/index.ts';
 import { assignedDefinition, followedBy } from '../../apps/index.ts';
 import { appObstacle, type Concern, concernsOf } from '../../fleet/index.ts';
@@ -9,6 +9,7 @@ import {
   arrivingApps,
   countFollowers,
   detailsOf,
+  detailsWithWatched,
   listsName,
   paramsOfApps,
   type RelayState,
@@ -27,17 +28,14 @@ export function concerns(
   changes: readonly HistoryChange[],
 ): readonly Concern[] {
   const { known } = knownReports(parts);
-  if (
-    !(followsAnything(known) || changes.some((one) => 'kind' in one && one.kind === 'app')) ||
-    after.leader_fp !== parts.ownFingerprint
-  )
-    return [];
+  const hasApps = followsAnything(known) || changes.some((one) => 'kind' in one && one.kind === 'app');
+  if (!(hasApps || followersIn(known).hasWatchers) || after.leader_fp !== parts.ownFingerprint) return [];
   const own = parts.store.apps.followedParams();
   // A plain value brings no member an app.
   const hasNewApps = changes.some((one) => !('kind' in one) || one.kind === 'app');
   // Most members run the same apps, so each different list is searched once for a name.
   const found = new Map<string, Map<string, boolean>>();
-  return concernsOf({ before, after }, changes, (fingerprint, name) => {
+  const counts = concernsOf({ before, after }, changes, (fingerprint, name) => {
     const report = known.get(fingerprint)?.report;
     if (
       hasNewApps &&
@@ -45,24 +43,33 @@ export function concerns(
       paramsOfApps(arrivingApps(before, after, fingerprint), followedBy).includes(name)
     )
       return true;
-    if (fingerprint === parts.ownFingerprint) return own.includes(name);
+    if (fingerprint === parts.ownFingerprint)
+      return own.includes(name) || parts.system.reporter.watched.has(name);
     if (report === undefined) return null;
-    const { follows, hasAllFollows } = detailsOf(report);
+    const { follows, hasAllFollows } = detailsWithWatched(report);
     const byName = found.get(follows) ?? new Map<string, boolean>();
     const isListed = byName.get(name) ?? listsName(follows, name);
     found.set(follows, byName.set(name, isListed));
     return isListed || (hasAllFollows ? false : null);
   });
+  return hasApps ? counts : counts.filter(({ following }) => following > 0);
 }
 
-/** Cached until a report arrives, so that a publish in a grove without apps walks over no members. */
-const following = new WeakMap<RelayState['known'], boolean>();
-
+/** Whether any member has an app that follows a param. */
 export function followsAnything(known: RelayState['known']): boolean {
-  const follows =
-    following.get(known) ?? [...known].some(([, { report }]) => detailsOf(report).follows !== '');
-  following.set(known, follows);
-  return follows;
+  return followersIn(known).hasApps;
+}
+
+/** Cached until a report arrives, so that a publish in a grove without apps and watchers walks over no members. */
+const followers = new WeakMap<RelayState['known'], { hasApps: boolean; hasWatchers: boolean }>();
+
+function followersIn(known: RelayState['known']) {
+  const kinds = followers.get(known) ?? {
+    hasApps: [...known].some(([, { report }]) => detailsOf(report).follows !== ''),
+    hasWatchers: [...known].some(([, { report }]) => Boolean(detailsOf(report).watches)),
+  };
+  followers.set(known, kinds);
+  return kinds;
 }
 
 // i[impl settings.unfollowed]
@@ -70,12 +77,13 @@ export function unfollowed(parts: ControlSources, names: readonly string[]): rea
   const payload = currentPayload(parts);
   if (names.length === 0 || payload === null || parts.system.standing?.role !== 'leader') return [];
   const members = verdictsOf(parts.system, parts.clock)?.members ?? [];
-  const reports = members.flatMap(({ evidence }) => evidence.heard?.report ?? []).map(detailsOf);
-  if (reports.every(({ follows }) => follows === '')) return [];
+  const heard = members.flatMap(({ evidence }) => evidence.heard?.report ?? []);
+  if (heard.every((report) => detailsOf(report).follows === '')) return [];
+  const reports = heard.map(detailsWithWatched);
   // A report that is cut may follow any name.
   if (reports.some(({ features, hasAllFollows }) => features !== null && !hasAllFollows)) return [];
   const followersOf = countFollowers(reports);
-  const isFollowed = (name: string) => followersOf(name) > 0;
+  const isFollowed = (name: string) => followersOf(name) > 0 || parts.system.reporter.watched.has(name);
   const spelt = new Set([
     ...allValues(payload).map(({ name }) => name),
     ...parts.store.apps.followedParams(),

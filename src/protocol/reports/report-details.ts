@@ -290,6 +290,14 @@ function readTrouble(value: Json): AppTrouble[] {
 }
 
 // g[impl report.followers]
+/** The details in which a watched name counts as followed. An author that watches too many names to list cannot say what it follows. */
+export function detailsWithWatched(report: Pick<ReportFacts, 'seq'>): ReportDetails {
+  const details = detailsOf(report);
+  const { follows, watches } = details;
+  if (watches === undefined) return details;
+  return watches === true ? { ...details, hasAllFollows: false } : { ...details, follows: follows + watches };
+}
+
 /** A function from the name of a param to the number of these reports that follow it. */
 export function countFollowers(reports: readonly ReportDetails[]): (name: string) => number {
   // Most members of a grove run the same apps, so each different list is taken apart once.
