@@ -40,6 +40,9 @@ const shape: Fields = {
   ),
 };
 
+/** An option may be inherited or a getter, so each is read by its name. The callbacks have no shape: another value counts as not set. */
+const names = [...Object.keys(shape).map((key) => key.replace('?', '')), 'joinRefused', 'reload', 'failed'];
+
 type Carriers = { readonly quic?: boolean; readonly tcp?: boolean; readonly proxy?: string };
 
 // i[impl library.options]
@@ -47,7 +50,7 @@ type Carriers = { readonly quic?: boolean; readonly tcp?: boolean; readonly prox
 export function readOptions<Options extends Carriers>(given: Options): Options {
   const fields = Object(given);
   const options = Object.fromEntries([
-    ...Object.entries(fields).map(([field, value]) => [field, ifSet(value)]),
+    ...[...Object.keys(fields), ...names].map((field) => [field, ifSet(fields[field])]),
     ...rows.map((row) => [row.field, byForm(row, fields[row.field])]),
     ['inspector', readPage(fields.inspector)],
   ]);

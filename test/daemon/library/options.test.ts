@@ -74,6 +74,21 @@ it.each(['plenty', '-1', ' ', true, {}])('takes the default for the size %j, and
   });
 });
 
+// i[verify library.options]
+it('reads every option that is inherited or a getter', () => {
+  const all: Required<Omit<NodeOptions, 'answersFirst'>> = {
+    ...{ dataDir: 'data', listen: ['127.0.0.1:0'], advertise: [], proxy: 'http://127.0.0.1:1' },
+    ...{ quic: false, tcp: true, strictTimestampWindow: true, metered: true },
+    ...{ announceFirstBytes: 1, inboundLinksMax: 2, filesMax: 3, filesRate: 4, notifyAfter: 5 },
+    ...{ appsDir: '/apps', helper: '/helper', join: 'token', notify: 'http://127.0.0.1:1' },
+    ...{ joinRefused: vi.fn(), reload: vi.fn(), inspect: () => {}, failed: vi.fn(), log: silentNodeLog },
+    ...{ limits: { lingeringMax: 6 }, inspector: { readOnly: true }, metrics: '127.0.0.1:0' },
+  };
+  const getters = Object.entries(all).map(([name, value]) => [name, { get: () => value }]);
+  expect(readOptions(Object.create(all))).toEqual(all);
+  expect(readOptions(Object.create(Object.create(null, Object.fromEntries(getters))))).toEqual(all);
+});
+
 // i[verify notify.secret]
 it('refuses a URL of notify that is none without repeating it, and a grace time below a second', () => {
   expect(() => read({ notify: 'chat.example.org/hunter2' })).toThrow(/^(?!.*hunter).*options\.notify/);
