@@ -67,6 +67,7 @@ export function openResources(
   const stored = input.standing === null ? null : cache.get(input.standing.version);
   if (stored !== null) restoreOwnRows(ports, stored.payload);
   reporter.beginWith(input.standing);
+  if (input.wasInterrupted) reporter.crashSeq = input.standing?.version.seq;
   const lost = input.standing === null ? null : lostVersion(ports.store, cache, input.standing.version);
   const resources: NodeResources = {
     ports,

@@ -1,4 +1,6 @@
 /** Starts one node. A program gets this with `import … from 'grove-node'`. */
+// The types below name Node's own, and the `tsconfig.json` of `tsc --init` loads none by itself.
+/// <reference types="node" preserve="true" />
 
 export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
 export type { GroveCommand, GroveStatus, NodeControl, ParamStatus } from '../operator/control.ts';
@@ -25,4 +27,4 @@ export type {
   Result as Verdict,
 } from '../protocol/types.ts';
 export type { NodeLog } from './log.ts';
-export { type GroveNode, type NodeOptions, type StartedNode, startNode } from './node.ts';
+export { type GroveNode, type NodeOptions, type StartedNode, type StartOptions, startNode } from './node.ts';

@@ -22,6 +22,7 @@ import { logApart } from './library/apart.ts';
 import { asAuthor } from './library/checked-control.ts';
 import { readOptions } from './library/read-options.ts';
 import { type NodeRequest, requestOf } from './library/request.ts';
+import { waitAfterStart } from './library/start-wait.ts';
 import { programWarner, warnOfRevocation } from './library/warn-program.ts';
 import { type NodeWatch, watchOf } from './library/watch-value.ts';
 import { yielding } from './library/yielding.ts';
@@ -97,6 +98,15 @@ export interface NodeOptions {
   readonly failed?: (detail: string) => void;
 }
 
+/** What `startNode` takes. Under `exactOptionalPropertyTypes` too, an optional option may be `undefined`, as a variable of the environment is. */
+export type StartOptions = OrUndefined<Omit<NodeOptions, 'inspector'>> & {
+  readonly inspector?: OrUndefined<GivenInspectorSettings> | undefined;
+};
+
+type OrUndefined<Fields> = {
+  [Name in keyof Fields]: undefined extends Fields[Name] ? Fields[Name] | undefined : Fields[Name];
+};
+
 export interface GroveNode {
   readonly fingerprint: string;
   /** Bound addresses with real ports, at the start. */
@@ -125,8 +135,8 @@ export interface StartedNode extends GroveNode {
 }
 
 /** Throws `IdentityError`, `StoreError`, `ListenError` or `InspectorError`, each with a message that says what the operator can do, and `TypeError` for a wrong option. */
-export async function startNode(given: NodeOptions): Promise<StartedNode> {
-  const options = readOptions(given);
+export async function startNode(given: StartOptions): Promise<StartedNode> {
+  const options = readOptions(given as NodeOptions);
   // A bundled node has none, and must refuse before it touches the directory.
   shippedMigrations();
   const opened = new OpenParts();
@@ -200,6 +210,7 @@ async function openNode(options: NodeOptions, opened: OpenParts): Promise<Omit<S
     const shown = { endpoint, system, control, operators: operators.server, uptimeSeconds, awaitsGrove };
     served = opened.add(await instruments.serve({ dataDir, log, ...shown }));
   }
+  const startWait = opened.add(waitAfterStart(system));
   // Started last, so that they stop before the parts that they use.
   const ofActors = { system, control, store, endpoint, signer, systemApps, definitions, log, warn };
   actors = opened.add(runDaemonActors(system, daemonActors(options, ofActors)));
@@ -210,7 +221,7 @@ async function openNode(options: NodeOptions, opened: OpenParts): Promise<Omit<S
     control,
     settings: settingsOf(control, asAuthor),
     request: requestOf(operators.server, opened),
-    watch: watchOf(sources, warn),
+    watch: watchOf(sources, startWait, warn),
     endpoint,
     system,
     inspector: served?.inspector ?? null,

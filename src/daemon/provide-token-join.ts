@@ -132,6 +132,12 @@ export function tokenJoinProblems(
   return problem === null || store.membership() !== null ? [] : [problemOf('not-enrolled', problem)];
 }
 
+/** The node asks the leader with a token, and gives its own warning when that takes a minute. */
+export function isJoiningWithToken({ supervisor }: GroveSystem): boolean {
+  const snapshot: TokenJoinSnapshot | undefined = supervisor.system.get('tokenJoin')?.getSnapshot();
+  return snapshot?.matches('trying') === true;
+}
+
 // w[impl monitoring.ready-joined]
 /** Of a node with the option `join`: it has no version yet, and does not ignore the option. */
 export function awaitsFirstVersion({ standing, supervisor }: GroveSystem): boolean {

@@ -40,7 +40,7 @@ const shape: Fields = {
   ),
 };
 
-/** An option may be inherited or a getter, so each is read by its name. The callbacks have no shape: another value counts as not set. */
+/** An option may be inherited or a getter, so each is read by its name. Three callbacks have no row in `shape`. */
 const names = [...Object.keys(shape).map((key) => key.replace('?', '')), 'joinRefused', 'reload', 'failed'];
 
 type Carriers = { readonly quic?: boolean; readonly tcp?: boolean; readonly proxy?: string };
@@ -56,6 +56,8 @@ export function readOptions<Options extends Carriers>(given: Options): Options {
   ]);
   // An empty token is a secret that the program did not get. The node reports it like any token that it cannot read.
   if (fields.join === '') options.join = '';
+  // As a method of the program's options, `reload` may use `this`.
+  if (typeof options.reload === 'function') options.reload = options.reload.bind(given);
   const refused = refuseMisshapen(shape, options, 'options');
   if (refused !== null) throw new TypeError(refused.reason.message);
 

@@ -3,14 +3,17 @@ import { type NodeSystem, whenStoreFails } from '../../../actors/index.ts';
 import { isName, isSealed, nameRule, readableValues, typedName } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import { ownPayload } from '../control/own-values.ts';
+import { isJoiningWithToken } from '../provide-token-join.ts';
 import { apart } from './apart.ts';
+import type { StartWait } from './start-wait.ts';
 import type { WarnProgram } from './warn-program.ts';
 
 /** Both forms return a function that stops the calls. */
 export interface NodeWatch {
   /**
    * Calls back with this node's values of one version together, after each version that changes any of them. The first call
-   * waits until the node has a grove and can open the listed secrets, and never comes before `watch` has returned.
+   * waits until the node has a grove and can open the listed secrets, and never comes before `watch` has returned. In the first
+   * 3 seconds after a start, it also waits until the node has caught up with a peer.
    */
   <Name extends string>(
     names: readonly Name[],
@@ -24,11 +27,16 @@ type Parts = Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint
 /** In the order of the names. Undefined: the node has no such value. */
 type Values = readonly (string | undefined)[];
 
-/** A key that is only late comes within seconds. */
-const unopenedMsMax = 60_000;
+/** What keeps the values of a list back: the name of a secret that does not open, or the lack of a grove. */
+type Obstacle = string | typeof noGrove;
+
+const noGrove = Symbol('no grove');
+/** A key or a grove that is only late comes within seconds. */
+const overdueMs = 60_000;
 
 // i[impl library.watch] i[impl library.watch-list]
-export function watchOf(parts: Parts, warn: WarnProgram): NodeWatch {
+export function watchOf(parts: Parts, startWait: StartWait, warn: WarnProgram): NodeWatch {
+  const warnOf = obstacleWarner(parts, warn);
   return (wanted: string | readonly string[], callback: (given: never) => void) => {
     const names: readonly string[] = Array.isArray(wanted) ? [...wanted] : [wanted];
     const isNamed = names.every((name) => typeof name === 'string' && isName(typedName(name)));
@@ -44,23 +52,20 @@ export function watchOf(parts: Parts, warn: WarnProgram): NodeWatch {
       parts,
       names,
       (values) => tell(Object.fromEntries(names.map((name, index) => [name, values[index]]))),
-      unopenedWarnings(parts, warn),
+      { mayTell: startWait.isOver, noteObstacles: whenOverdue(parts, warnOf) },
     );
     // Jest's fake timers replace `queueMicrotask`, and leave promises alone.
-    void Promise.resolve().then(watcher.look);
+    void startWait.over.then(watcher.look);
     return watcher.stop;
   };
 }
 
-/**
- * Follows the supervisor's standing and not the events, because a new beginning may find a version that no event has announced.
- * `noteUnopened` gets the names of the secrets that keep the values back.
- */
+/** Follows the supervisor's standing and not the events, because a new beginning may find a version that no event has announced. */
 function follow(
   parts: Parts,
   givenNames: readonly string[],
   tell: (values: Values) => void,
-  noteUnopened: (names: readonly string[]) => void = () => {},
+  { mayTell = (): boolean => true, noteObstacles = (_obstacles: readonly Obstacle[]) => {} } = {},
 ) {
   const { system } = parts;
   const names = givenNames.map(typedName);
@@ -74,12 +79,12 @@ function follow(
     const { standing, rejoinRoute, changing } = context;
     // A node that heals or changes its grove has lost its values only for a moment.
     const isBehind = (standing?.version.seq ?? 0) < (seen?.version.seq ?? 0);
-    if (isStopped || (isBehind && (rejoinRoute ?? changing) != null)) return;
-    if (standing === null) noteUnopened([]);
+    if (isStopped || !mayTell() || (isBehind && (rejoinRoute ?? changing) != null)) return;
+    if (standing === null) noteObstacles(last === null && status === 'active' ? [noGrove] : []);
     if (standing === seen) return;
     const values = readValues(parts, names);
     if (values === null) return;
-    if (status === 'active') noteUnopened(names.filter((_name, index) => values[index] === null));
+    if (status === 'active') noteObstacles(names.filter((_name, index) => values[index] === null));
     if (!values.every((value) => value !== null)) return;
     seen = standing;
     if (last?.every((value, index) => value === values[index])) return;
@@ -98,7 +103,7 @@ function follow(
   // Before the subscription, because the report may pass through the supervisor, and no callback may come from here.
   const forget = system.noteWatched(names);
   // A timer must not keep the process of a closed node alive. `createGroveSystem` reports a failure of the supervisor.
-  const end = () => noteUnopened([]);
+  const end = () => noteObstacles([]);
   const subscription = system.supervisor.subscribe({ next: look, error: end, complete: end });
   const stop = () => {
     isStopped = true;
@@ -124,22 +129,37 @@ function readValues(parts: Parts, names: readonly string[]): readonly (string | 
   });
 }
 
-/** Returns a function that takes the secrets that do not open now. Each is named once, when that has lasted for a minute. */
-function unopenedWarnings({ clock }: Parts, warn: WarnProgram): (names: readonly string[]) => void {
-  const timers = new Map<string, unknown>();
-  return (names) => {
-    for (const [name, timer] of timers) {
-      if (names.includes(name)) continue;
+/** Returns a function that takes the present obstacles of one list. Each goes to `warnOf` once, when it has lasted for a minute. */
+function whenOverdue({ clock }: Parts, warnOf: (obstacle: Obstacle) => void) {
+  const timers = new Map<Obstacle, unknown>();
+  return (obstacles: readonly Obstacle[]): void => {
+    for (const [obstacle, timer] of timers) {
+      if (obstacles.includes(obstacle)) continue;
       clock.clearTimeout(timer);
-      timers.delete(name);
+      timers.delete(obstacle);
     }
-    for (const name of names) {
-      const message = `this node has had no key to the secret ${name} for a minute, so a watcher waits: see \`seedling-ctl status\` on the leader`;
-      if (!timers.has(name))
+    for (const obstacle of obstacles)
+      if (!timers.has(obstacle))
         timers.set(
-          name,
-          clock.setTimeout(() => warn(message, { secret: name }), unopenedMsMax),
+          obstacle,
+          clock.setTimeout(() => warnOf(obstacle), overdueMs),
         );
+  };
+}
+
+// i[impl library.warnings]
+/** The lists that wait for a grove at the same time share one warning. */
+function obstacleWarner({ system, clock }: Parts, warn: WarnProgram): (obstacle: Obstacle) => void {
+  let quietUntilMs = 0;
+  return (obstacle) => {
+    if (obstacle !== noGrove) {
+      const message = `this node has had no key to the secret ${obstacle} for a minute, so a watcher waits: see \`seedling-ctl status\` on the leader`;
+      return warn(message, { secret: obstacle });
     }
+    if (isJoiningWithToken(system) || clock.monotonicMs() < quietUntilMs) return;
+    quietUntilMs = clock.monotonicMs() + overdueMs;
+    warn(
+      'this node has had no grove for a minute, so a watcher waits: give it a token as the option `join`, or see `seedling-ctl status`',
+    );
   };
 }

@@ -5,10 +5,11 @@
  * clock has run out. One clock for all would hardly ever run in a large fleet, where some link is always down. A failed health
  * check, a run that is retried or a restart is a setback, and resets all clocks. The leader need not see a setback happen: each report has the boot number
  * of its process and the totals of its failures, so the first report after a silence shows what happened meanwhile.
+ * A program that only watches a tried value restarts for many harmless reasons, so its restart is a setback only after a crash.
  *
  * Times are milliseconds by the leader's monotonic clock.
  */
-import type { Trial } from '../../protocol/types.ts';
+import type { Place, Trial } from '../../protocol/types.ts';
 
 /** What the leader knows of one member of the trial at one moment. */
 export interface MemberObservation {
@@ -17,6 +18,10 @@ export interface MemberObservation {
   readonly isSilent: boolean;
   /** Names the tried places that reach the member's apps. Empty for a member without such an app. */
   readonly tries: string;
+  /** The tried places that the member's program watches. */
+  readonly watched?: readonly Place[] | undefined;
+  /** The member's previous process ended in this wave without closing its node. */
+  readonly hasCrashed?: boolean;
   /** The last health check of a tried app has failed. */
   readonly failsCheck?: boolean;
   /** The `count` of the member's last report. */
@@ -35,9 +40,13 @@ export interface Setback {
   readonly cause: 'failed-check' | 'failed-prepare' | 'deferral' | 'restart';
   /** Of the report that showed the setback. */
   readonly reportCount?: number | undefined;
+  /** Of a restart: the boot number of the new process. */
+  readonly boot?: string | null;
+  /** The restart followed the crash of a watcher. */
+  readonly isCrash?: boolean;
 }
 
-interface MemberClock extends Pick<MemberObservation, 'tries' | 'process'> {
+interface MemberClock extends Pick<MemberObservation, 'tries' | 'watched' | 'process'> {
   /** The time that was left when the clock last started or stopped. */
   readonly leftMs: number;
   /** Null while the clock is stopped. */
@@ -102,21 +111,30 @@ export function advanceBake(
 ): Bake {
   const known = earlier?.id === id ? earlier.clocks : undefined;
   const ofWave = earlier?.id === id && earlier.since === since ? earlier : null;
-  const observations = observed.map((seen) => (isOutdated(seen, ofWave) ? { ...seen, process: null } : seen));
+  const observations = observed.map((seen) => ({
+    ...seen,
+    process: isOutdated(seen, ofWave) ? null : seen.process,
+    // A new process may report before its program has begun to watch again.
+    watched: seen.watched?.length ? seen.watched : known?.get(seen.fingerprint)?.watched,
+  }));
   const isNew = (fingerprint: string) =>
     ofWave?.recalledMs === undefined &&
     (since === id || known?.has(fingerprint) === false || ofWave?.clocks.get(fingerprint)?.isNew === true);
-  const setbacks = observations.flatMap((seen) =>
-    setbacksOf(seen, known?.get(seen.fingerprint), isNew(seen.fingerprint)),
-  );
+  const setbacks = observations.flatMap((seen) => {
+    const ofApps = setbacksOf(seen, known?.get(seen.fingerprint), isNew(seen.fingerprint));
+    const crash = crashOf(seen, ofWave?.setbacks ?? []);
+    return crash === null ? ofApps : [crash, ...ofApps.filter(({ cause }) => cause !== 'restart')];
+  });
   const goesOn = ofWave !== null && setbacks.length === 0;
   const bakeMs = bake_secs * 1_000;
-  const clockOf = ({ fingerprint, isWell, isSilent, tries, process }: MemberObservation): MemberClock => {
+  const clockOf = (seen: MemberObservation): MemberClock => {
+    const { fingerprint, isWell, isSilent, tries, watched, process } = seen;
     const before = known?.get(fingerprint);
     // A member that has changed its group, or got an app, is no evidence yet for the values that it runs now.
     const time = goesOn && before?.tries === tries ? before : { leftMs: bakeMs, runsSinceMs: null };
     return {
       tries,
+      watched,
       process: process ?? before?.process ?? null,
       leftMs: isWell ? time.leftMs : Math.max(0, time.leftMs - (nowMs - (time.runsSinceMs ?? nowMs))),
       runsSinceMs: isWell ? (time.runsSinceMs ?? nowMs) : null,
@@ -170,11 +188,26 @@ function setbacksOf(
   // Up to version 0.5.0, a member's total includes the checks that failed while the tried values still waited.
   const checksMax = before?.hasRun === true ? setbacksMax : Number(failsCheck);
   return [
-    ...times(Number(hasRestarted && !before?.mayRestart), 'restart'),
+    ...times(Number(hasRestarted && !before?.mayRestart), 'restart').map((one) => ({
+      ...one,
+      boot: process.boot,
+    })),
     ...times(added('failedPrepares'), 'failed-prepare'),
     ...times(added('deferrals'), 'deferral'),
     ...times(Math.min(checksMax, added('failedChecks')), 'failed-check'),
   ];
+}
+
+// g[impl trial.watchers]
+/** Every report of a process repeats the crash before it. The boot number makes the crash count once, also across a restart of the leader. */
+function crashOf(
+  { fingerprint, watched, hasCrashed, process, reportCount }: MemberObservation,
+  counted: readonly Setback[],
+): Setback | null {
+  if (!hasCrashed || watched === undefined || process === null) return null;
+  const { boot } = process;
+  const isCounted = counted.some((one) => one.fingerprint === fingerprint && one.boot === boot);
+  return isCounted ? null : { fingerprint, cause: 'restart', reportCount, boot, isCrash: true };
 }
 
 function isRestart(before: MemberObservation['process'], now: MemberObservation['process']): boolean {

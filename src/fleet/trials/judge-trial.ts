@@ -37,6 +37,7 @@ import {
   type BakeProgress,
   type MemberObservation,
   progressOf,
+  type Setback,
   setbacksMax,
 } from './bake.ts';
 import {
@@ -114,11 +115,13 @@ export function judgeWatchedTrial(
 ): { readonly judgement: TrialJudgement; readonly bake: Bake } {
   const { payload, trial, plan, grove, nowMs } = watched;
   const changed = { ...triedPlaces(payload, trial), followedBy: watched.followedBy };
-  const testers = withoutExcused(judgeTesters(trial, grove, nowMs, watched.wallMs), grove, changed);
+  const judged = judgeTesters(trial, grove, nowMs, watched.wallMs);
+  const setbacks = earlier?.id === trial.id && earlier.since === trial.since ? earlier.setbacks : [];
+  const testers = withoutExcused(judged, { trial, grove, changed }, setbacks);
   const bake = advanceBake(
     earlier,
     trial,
-    testers.map((tester) => observationOf(tester, changed)),
+    testers.map((tester) => observationOf(tester, trial, changed)),
     nowMs,
   );
   const facts = { ...watched, changed, testers, bake };
@@ -142,10 +145,13 @@ export function judgeTrial(
   grove: GroveVerdicts,
   nowMs: number,
   { payload, wallMs }: Partial<Pick<WatchedTrial, 'payload' | 'wallMs'>> = {},
+  setbacks: readonly Setback[] = [],
 ): TrialJudgement {
   const judged = judgeTesters(trial, grove, nowMs, wallMs);
   const changed = payload && triedPlaces(payload, trial);
-  const testers = changed ? withArrivals(withoutExcused(judged, grove, changed), changed) : judged;
+  const testers = changed
+    ? withArrivals(withoutExcused(judged, { trial, grove, changed }, setbacks), changed)
+    : judged;
   const isConfirmed = testers.every(isWell) && testers.some(({ state }) => state === 'confirmed');
   const outcome =
     because('failed', testers.filter(hasFailed)) ?? doubtOf(trial, testers) ?? confirmedIf(isConfirmed);
@@ -153,10 +159,17 @@ export function judgeTrial(
 }
 
 /** The trial does not wait for the testers that this turns into `no-evidence`. */
-function withoutExcused(testers: readonly Tester[], grove: GroveVerdicts, changed: ChangedPlaces) {
+function withoutExcused(
+  testers: readonly Tester[],
+  { trial, grove, changed }: Pick<Facts, 'trial' | 'grove' | 'changed'>,
+  setbacks: readonly Setback[],
+) {
+  // After a crash, silence may be the back-off of a service manager that has seen more crashes.
+  const hasCrashed = (tester: Tester) =>
+    reportsCrashSince(tester, trial.id) || setbacks.some(({ fingerprint }) => fingerprint === tester.fp);
   return withoutFrozen(testers, grove, changed).map(
     (tester): Tester =>
-      hasEndedAsWatcher(tester, changed)
+      hasEndedAsWatcher(tester, changed) && !hasCrashed(tester)
         ? { ...tester, state: 'no-evidence', text: 'had the tried values, and has stopped', isDoubt: false }
         : tester,
   );
@@ -170,6 +183,11 @@ function hasEndedAsWatcher(tester: Tester, changed: ChangedPlaces): boolean {
   const runsApp =
     apps.followed + apps.waiting + apps.failing > 0 || followedPlaces(tester, changed).length > 0;
   return !runsApp && detailsOf(report).watches !== undefined;
+}
+
+/** Whether the tester's previous process crashed while it held the version `seq` or a later one. */
+function reportsCrashSince({ report }: Tester, seq: number): boolean {
+  return report !== null && (detailsOf(report).crashSeq ?? 0) >= seq;
 }
 
 // g[impl trial.frozen]
@@ -229,10 +247,14 @@ function failureOf(facts: Facts): Outcome | null {
   );
   if (failure !== null) return { ...failure, failed: blame(failing) };
   if (bake.setbacks.length < setbacksMax) return null;
+  const setBack = testers.filter(({ fp }) => bake.setbacks.some(({ fingerprint }) => fingerprint === fp));
+  const watched = bake.setbacks.flatMap(
+    ({ fingerprint, isCrash }) => (isCrash && bake.clocks.get(fingerprint)?.watched) || [],
+  );
   return {
     verdict: 'failed',
     reason: `${setbacksMax} failures in the bake time: ${[...new Set(setbackTexts(facts))].join(', ')}`,
-    failed: blame(testers.filter(({ fp }) => bake.setbacks.some(({ fingerprint }) => fingerprint === fp))),
+    failed: [...new Set([...blame(setBack), ...watched])],
   };
 }
 
@@ -314,7 +336,7 @@ function answerOf(facts: Facts): Outcome {
   );
 }
 
-function observationOf(tester: Tester, changed: ChangedPlaces): MemberObservation {
+function observationOf(tester: Tester, trial: Trial, changed: ChangedPlaces): MemberObservation {
   const { fp: fingerprint, state, report, apps } = tester;
   // Version 0.2.0 reports only the failures since the last check that passed.
   const inRow = apps?.trouble?.code === 'health-failing' ? (apps.trouble.count ?? 1) : 0;
@@ -322,6 +344,8 @@ function observationOf(tester: Tester, changed: ChangedPlaces): MemberObservatio
     fingerprint,
     isWell: isWell(tester),
     isSilent: state === 'silent' && tester.window_opens_at === undefined,
+    watched: watchedPlaces(tester, changed),
+    hasCrashed: reportsCrashSince(tester, trial.since),
     failsCheck: inRow > 0,
     reportCount: report !== null && 'count' in report ? Number(report.count) : undefined,
     // Before its files have come and its window opens, a member's restarts and failed checks say nothing about the tried values.
@@ -355,9 +379,9 @@ function silentMs({ fp }: Tester, { bake, nowMs }: Facts): number {
 }
 
 function setbackTexts({ bake, testers }: Facts): readonly string[] {
-  return bake.setbacks.map(({ fingerprint, cause }) => {
+  return bake.setbacks.map(({ fingerprint, cause, isCrash }) => {
     const label = testers.find(({ fp }) => fp === fingerprint)?.label ?? 'a revoked member';
-    if (cause === 'restart') return `${label} restarted`;
+    if (cause === 'restart') return `${label} restarted${isCrash ? ' after a crash' : ''}`;
     if (cause === 'deferral') return `a command exited with 75 (try later) on ${label}`;
     return `${cause === 'failed-prepare' ? 'prepare' : 'a health check'} failed on ${label}`;
   });

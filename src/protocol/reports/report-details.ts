@@ -106,6 +106,8 @@ export interface OwnDetails {
   readonly follows: readonly string[];
   /** Names of the grove params that the program around the node watches. */
   readonly watches?: readonly string[] | undefined;
+  /** The last process ended without closing the node, while it held this version. */
+  readonly crashSeq?: number | undefined;
   /** Names of the grove params that apps with a health check follow. */
   readonly checked?: readonly string[];
   /** Names of the grove params that required app params follow. */
@@ -151,6 +153,8 @@ export interface ReportDetails {
   readonly hasAllFollows: boolean;
   /** The digests of the watched names; true when they are too many to list. Empty when all watchers have ended, and absent if there were none. */
   readonly watches?: string | true;
+  /** See `OwnDetails`. Only watchers and members of a trial report it. */
+  readonly crashSeq?: number;
   /** The digests of all names that failing apps follow; null when no app fails, or the author cannot say. */
   readonly failingFollows: string | null;
   /** The same for the apps that wait. Absent when none waits, or the author cannot say. */
@@ -186,7 +190,7 @@ export function detailsOf(report: Pick<ReportFacts, 'seq'>): ReportDetails {
 }
 
 function readDetails(fields: DetailFields): ReportDetails {
-  const { program, features, boot, conflicts, takes, trial, watches } = fields;
+  const { program, features, boot, conflicts, takes, trial, watches, crashed } = fields;
   const states = stateFieldsOf(fields);
   const { troubles } = states;
   const failing = states.failing_follows ?? expandedList(states.failing_derived, fields);
@@ -210,6 +214,7 @@ function readDetails(fields: DetailFields): ReportDetails {
     follows: isDigests(follows) ? follows : '',
     hasAllFollows: words !== null && isDigests(follows) && (isWhole || isInline),
     ...((watches === true || isDigests(watches)) && { watches }),
+    ...(isCount(crashed) && { crashSeq: crashed }),
     failingFollows: isDigests(failing) ? failing : null,
     ...(isDigests(waiting) && { waitingFollows: waiting }),
     ...(isDigests(checked) && checked !== '' ? { checked } : {}),

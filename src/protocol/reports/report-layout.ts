@@ -33,15 +33,17 @@ const urgentTroublesMax = 3;
 // g[impl report.details] g[impl report.attachments]
 /** The fields for a report that has `bytesMax` left, with the chunks of their attachments. */
 export function detailFields(own: OwnDetails, bytesMax: number): DetailFields {
-  const { watches } = own;
+  const { watches, crashSeq } = own;
   const fields = fieldsWithoutWatchers(own, bytesMax);
-  if (watches === undefined) return fields;
+  if (watches === undefined && crashSeq === undefined) return fields;
   // g[impl trial.watched-names]
   // Watchers get only the room that is left, so that they change nothing that an earlier release reads.
-  const step: Step = (room) =>
-    (watches.length <= watchedNamesMax && room.put({ watches: nameDigests(watches) })) ||
-    room.put({ watches: true });
-  return withChunks(filled(fields, bytesMax, [step]), chunksOf(fields));
+  const crash: Step = (room) => crashSeq !== undefined && room.put({ crashed: crashSeq });
+  const names: Step = (room) =>
+    watches !== undefined &&
+    ((watches.length <= watchedNamesMax && room.put({ watches: nameDigests(watches) })) ||
+      room.put({ watches: true }));
+  return withChunks(filled(fields, bytesMax, [crash, names]), chunksOf(fields));
 }
 
 function fieldsWithoutWatchers(own: OwnDetails, bytesMax: number): DetailFields {

@@ -11,14 +11,18 @@ import {
   install,
   job,
   leader,
+  needsForce,
   one,
+  optionsOf,
   other,
   partsOf,
   release,
+  replaceNode,
   reported,
   seen,
   settings,
   shop,
+  startAgain,
   status,
   testers,
   two,
@@ -157,6 +161,96 @@ describe('a change that only watchers follow', () => {
     });
     grove.advance(5_000);
     expect([two.param('motd'), two.param('flag')]).toEqual(['node-2', null]);
+  });
+});
+
+/** Starts the node's next process, whose program watches these names. It watches nothing without `names`. */
+async function restart(node: TestNode, after: 'crash' | 'close', names?: string[]): Promise<void> {
+  await node.stop();
+  const next = grove.node(node.number, {
+    ...optionsOf(node.number),
+    wrapStore: (store) => ({ ...store, wasInterrupted: after === 'crash' }),
+  });
+  replaceNode(node, next);
+  if (names !== undefined) next.system.noteWatched(names);
+  grove.advance(5_000);
+}
+
+// g[verify trial.watchers]
+describe('a watcher that restarts in its trial', () => {
+  const tryFlag = async (more = {}) => {
+    await apply({ set: [flag('on')], ...job, ...more });
+    grove.advance(2_000);
+  };
+  const setbacks = async () => (await status()).setbacks ?? [];
+
+  it.each([
+    ['watches at once', ['flag']],
+    ['crashes as soon as it watches', undefined],
+  ])('aborts it at the third crash, and the value is remembered, if it %s', async (_how, names) => {
+    watch([one, two]);
+    await tryFlag();
+    for (const count of [1, 2]) {
+      await restart(one, 'crash', names);
+      expect(await setbacks()).toHaveLength(count);
+    }
+    await restart(one, 'crash', names);
+    expect(await status()).toMatchObject({
+      state: 'aborted',
+      reason: expect.stringContaining('node-2 restarted after a crash'),
+    });
+    expect(flags()).toEqual([null, null, null]);
+    expect(await apply({ set: [flag('on')] })).toMatchObject(needsForce('after a crash'));
+  });
+
+  it('causes no setback by an orderly restart, or by a crash before the trial', async () => {
+    await restart(one, 'crash', ['flag']);
+    await tryFlag();
+    for (let count = 0; count < 3; count += 1) await restart(one, 'close', ['flag']);
+    expect(await setbacks()).toEqual([]);
+    await one.stop();
+    grove.advance(bakeMs + 15_000);
+    expect(await status()).toMatchObject({ state: 'promoted' });
+  });
+
+  it('causes no setback if it watches only other names', async () => {
+    watch([one], ['motd']);
+    await tryFlag({ try_on: ['node-2'] });
+    await restart(one, 'crash', ['motd']);
+    expect(await setbacks()).toEqual([]);
+  });
+
+  it.each(['crash', 'close'] as const)(
+    'pauses it by staying away after a reported crash, if its last restart followed a %s',
+    async (last) => {
+      watch([one]);
+      await tryFlag();
+      await restart(one, 'crash', ['flag']);
+      await restart(one, last, ['flag']);
+      await one.stop();
+      grove.advance(16 * 60_000);
+      expect(await status()).toMatchObject({ state: 'paused', members: [{ state: 'silent' }] });
+    },
+  );
+
+  it('counts each crash once, also across a restart of the leader, and also beside an app', async () => {
+    await install(shop(), [one]);
+    watch([one], ['release']);
+    await apply({ set: [release('1.6')], ...job });
+    grove.advance(10_000);
+    await restart(one, 'crash', ['release']);
+    expect(await setbacks()).toHaveLength(1);
+    await leader.stop();
+    startAgain(leader);
+    grove.advance(30_000);
+    expect(await setbacks()).toHaveLength(1);
+  });
+
+  it('aborts it also when the watcher is the leader', async () => {
+    watch([leader]);
+    await tryFlag();
+    for (let count = 0; count < 3; count += 1) await restart(leader, 'crash', ['flag']);
+    expect(await status()).toMatchObject({ state: 'aborted' });
   });
 });
 

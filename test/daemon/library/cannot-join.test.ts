@@ -1,6 +1,7 @@
 /** What a program hears, and what `/readyz` answers, while its node has no values. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { AnyActorRef } from 'xstate';
+import { systemClock } from '../../../src/daemon/system-ports.ts';
 import { actorsBelow, recordOf } from '../../../src/inspector/feed/actors.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode, restarted } from '../secret-nodes.ts';
 
@@ -79,6 +80,30 @@ it('a leader that is late causes a process warning only after a minute', async (
   expect(warnings).toEqual([]);
   passMinute(node);
   expect(warnings).toEqual([expect.stringContaining('has not joined for a minute')]);
+});
+
+/** Begins two lists, and returns the function that lets their first minute pass. */
+async function waitingLists(node: OperatedNode): Promise<() => void> {
+  const set = vi.spyOn(systemClock, 'setTimeout');
+  for (const name of ['host', 'port']) node.watch([name], () => {});
+  await Promise.resolve();
+  const minutes = set.mock.calls.filter(([, delayMs]) => delayMs === 60_000);
+  set.mockRestore();
+  return () => {
+    for (const [pass] of minutes) pass();
+  };
+}
+
+// i[verify library.warnings]
+it('lists that wait a minute for a grove give one warning, unless the join with a token gives its own', async () => {
+  const { leader, token } = await leaderWithToken();
+  await leader.close();
+  const warnings = processWarnings();
+  (await waitingLists(await operatedNode({ join: token })))();
+  const pass = await waitingLists(await operatedNode());
+  expect(warnings).toEqual([]);
+  pass();
+  expect(warnings).toEqual([expect.stringMatching(/no grove for a minute.*`join`/)]);
 });
 
 // w[verify monitoring.ready-joined]

@@ -85,8 +85,13 @@ it('reads every option that is inherited or a getter', () => {
     ...{ limits: { lingeringMax: 6 }, inspector: { readOnly: true }, metrics: '127.0.0.1:0' },
   };
   const getters = Object.entries(all).map(([name, value]) => [name, { get: () => value }]);
-  expect(readOptions(Object.create(all))).toEqual(all);
-  expect(readOptions(Object.create(Object.create(null, Object.fromEntries(getters))))).toEqual(all);
+  for (const prototype of [all, Object.create(null, Object.fromEntries(getters))]) {
+    const given = Object.create(prototype);
+    const options = readOptions(given);
+    expect(options).toEqual({ ...all, reload: expect.any(Function) });
+    options.reload();
+    expect(vi.mocked(all.reload).mock.contexts.at(-1)).toBe(given);
+  }
 });
 
 // i[verify notify.secret]
