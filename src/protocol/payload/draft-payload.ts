@@ -125,7 +125,7 @@ export function draftPayload(
   if (change.kind === 'init') return draftFirst(current, change, options);
   if (current === null) return refusalOf('no-grove');
   // g[impl terms.hand-over]
-  if (current.now === true && !isSuccessionChange(change) && change.kind !== 'republish') {
+  if (current.now === true && !mayFollowHandOver(change)) {
     return refuseWithSteps(
       'operation_in_progress',
       say`the grove is just being handed over: change it on its next leader, or ${run(step('grove take-over'))} here to stay the leader`,
@@ -151,6 +151,12 @@ export function draftPayload(
   const draft = keysProblem(next, size) ?? measured(withReaders(next, options.sealer), size);
   const isIdle = change.kind === 'share-keys' && draft.ok && hasSameKeys(draft.value.payload, current);
   return isIdle ? { ok: true, value: { unchanged: true } } : draft;
+}
+
+/** The next leader may go on from the hand-over's version at any time, which undoes every later one that withdraws no grant. */
+function mayFollowHandOver(change: Change): boolean {
+  if (change.kind === 'standby') return !change.add;
+  return ['hand-over', 'take-over', 'no-standby', 'republish'].includes(change.kind);
 }
 
 /** The payload with the change, before new readers get their keys. Null when the change is refused or has no effect. */

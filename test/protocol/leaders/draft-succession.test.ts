@@ -159,7 +159,8 @@ describe('a hand-over', () => {
     expect(isNewer(taken, publish(handing, takeOver, second))).toBe(true);
     expect(taken.now).toBeUndefined();
     expect(taken.standby?.map(({ leader_fp }) => leader_fp)).toEqual([second.fingerprint]);
-    expect(refusal(handing, param, founder)).toContain('handed over');
+    for (const change of [param, { kind: 'standby', add: true, fp: second.fingerprint } as const])
+      expect(refusal(handing, change, founder)).toContain('handed over');
   });
 
   // g[verify terms.one-hand-over]
