@@ -5,7 +5,7 @@
  */
 import * as z from 'zod';
 import { membersMax } from '../protocol/index.ts';
-import { play } from './plan/index.ts';
+import { type Plan, play, shrink as shrinkPlan } from './plan/index.ts';
 import { planSchema } from './plan/plan-schema.ts';
 import { watchStates } from './report/state-watch.ts';
 import { traceHeadOf, traceParts } from './report/trace-file.ts';
@@ -93,6 +93,21 @@ export function simulate(simulation: Simulation): SimulationResult {
   } finally {
     world.close();
   }
+}
+
+/**
+ * Removes steps and nodes for as long as the simulation still `fails`, and plays it about 400 times at most. By default it fails while the
+ * check of its first violation does. A simulation that does not fail is returned as it is.
+ */
+export function shrink(simulation: Simulation, fails?: (result: SimulationResult) => boolean): Simulation {
+  const original = simulate(simulation);
+  const first = original.violations[0]?.check;
+  const isFailure = fails ?? (({ violations }) => violations.some(({ check }) => check === first));
+  if (!isFailure(original)) return simulation;
+  // Shrinking makes no new kind of step.
+  const smaller = (nodes: number, plan: Plan) => ({ ...simulation, nodes, plan: plan as readonly Step[] });
+  const smallest = shrinkPlan(simulation, (nodes, plan) => isFailure(simulate(smaller(nodes, plan))));
+  return smaller(smallest.nodes, smallest.plan);
 }
 
 function refuseMistakes(simulation: Simulation): void {

@@ -69,6 +69,30 @@ describe('a run', () => {
   });
 });
 
+describe('a run with a violation', () => {
+  it('prints a smaller plan, and the command that fails in the same way with it', async () => {
+    const file = join(folder, 'failing.json');
+    // With the strict window, the member refuses a version that is older than five minutes.
+    const plan = [
+      { at: 0, do: 'strict-window', node: 1, on: true },
+      { at: 0, do: 'stop', node: 1 },
+      { at: 1, do: 'break-links', share: 1 },
+      { at: 9_000, do: 'publish', value: 'x' },
+      { at: 400_000, do: 'mend' },
+    ];
+    writeFileSync(file, JSON.stringify(plan));
+    const { stdout } = await sim('--nodes', '2', '--seed', '4', '--latency', '7', '--plan', file);
+    const [, words = '', saved = ''] = /run: grove-sim (.*?)\n(.*)\nThe last events/s.exec(stdout) ?? [];
+    expect(JSON.parse(saved)).toHaveLength(4);
+    expect(words).toContain('--seed 4 --latency 7');
+
+    writeFileSync(file, saved);
+    const again = await sim(...words.replace('FILE', file).split(' '), '--no-shrink', '--json');
+    expect(again.exitCode).toBe(1);
+    expect(JSON.parse(again.stdout).violations).toMatchObject([{ check: 'everybody-current', node: 'n1' }]);
+  });
+});
+
 describe('many runs', () => {
   it('plays the scenarios in turn, with one seed each', async () => {
     const { exitCode, stdout } = await sim('--seeds', '3', '--nodes', '4', '--json');

@@ -1,12 +1,12 @@
 /** The public entry of the simulation. `npm run test:npm-package` runs the manual's example from an installed package, with its types. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { simulationExample } from '../../scripts/simulation-example.mjs';
-import { type Simulation, simulate } from '../../src/simulation/index.ts';
+import { type Simulation, shrink, simulate } from '../../src/simulation/index.ts';
 
 const cwd = new URL('../..', import.meta.url);
 
@@ -15,6 +15,32 @@ it("the manual's example passes with the built package", () => {
   expect(String(execFileSync(process.execPath, words, { cwd, input: simulationExample }))).toContain(
     '# pass 1',
   );
+});
+
+it("the manual's example of `shrink` prints what its comment says", () => {
+  const page = readFileSync(new URL('docs/simulation.md', cwd), 'utf8');
+  const [, input, printed] = /^```js\n(import \{ shrink .*?\/\/ (.*?)\n)```/ms.exec(page) ?? [];
+  expect(String(execFileSync(process.execPath, ['--input-type=module'], { cwd, input }))).toBe(
+    `${printed}\n`,
+  );
+});
+
+it('`shrink` takes removed nodes out of a power cut, and leaves a simulation alone that does not fail', () => {
+  const simulation: Simulation = {
+    nodes: 3,
+    seed: 1,
+    plan: [
+      { at: 0, do: 'power-cut', nodes: [0, 2] },
+      { at: 1, do: 'unset', name: 'motd' },
+    ],
+  };
+  const isDown = shrink(simulation, ({ refused }) => refused[0]?.reason === 'n0 is not running');
+  expect(isDown).toEqual({
+    nodes: 2,
+    seed: 1,
+    plan: [{ ...simulation.plan[0], nodes: [0] }, simulation.plan[1]],
+  });
+  expect(shrink(simulation)).toBe(simulation);
 });
 
 it('a seed gives one result of plain data, with the text of a trace file', () => {

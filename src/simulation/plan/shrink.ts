@@ -60,6 +60,8 @@ export function withinNodes(plan: Plan, nodes: number): Plan {
         return [{ ...action, parts: action.parts.map((part) => part.filter(here)) }];
       case 'cut-one-way':
         return [{ ...action, from: action.from.filter(here), to: action.to.filter(here) }];
+      case 'power-cut':
+        return [{ ...action, nodes: action.nodes.filter(here) }];
       case 'join':
         return here(action.node) ? [{ ...action, through: action.through.filter(here) }] : [];
       default:

@@ -112,14 +112,14 @@ function violationLines({ scenario, seed, violations }: RunResult): string[] {
 
 function failureText(
   { scenario, seed, violations }: RunResult,
-  { nodes, plan, trace, runs }: Failure,
+  { nodes, plan, trace, runs, command }: Failure,
 ): string {
   const first = violations[0];
   return [
     '',
     `${scenario ?? 'plan'}, seed ${seed}: ${first === undefined ? '' : violationLine(first)}`,
-    `Smallest plan that still fails (${runs} runs): ${nodes} nodes`,
-    ...plan.map((action) => `  ${JSON.stringify(action)}`),
+    `Smallest plan that still fails (${runs} runs): ${nodes} nodes. Save it as FILE, and run: ${command}`,
+    `  [${plan.map((action) => JSON.stringify(action)).join(',\n   ')}]`,
     'The last events before the violation:',
     ...trace.map((line) => `  ${line}`),
     '',

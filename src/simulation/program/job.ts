@@ -33,6 +33,8 @@ export interface Failure {
   readonly nodes: number;
   readonly plan: Plan;
   readonly runs: number;
+  /** The command that plays the plan again, once it is saved as `FILE`. */
+  readonly command: string;
   /** The last lines before the violation. */
   readonly trace: readonly string[];
 }

@@ -78,7 +78,16 @@ function shrinkJob(job: Job, played: Played): Failure {
   const at = last.violations[0]?.at ?? last.world.time.now;
   const lines = last.world.trace.records.filter((record) => record.at <= at).slice(-traceLinesMax);
   last.world.close();
-  return { ...smallest, trace: lines.map(traceLine) };
+  return { ...smallest, command: replayCommand(job, smallest.nodes), trace: lines.map(traceLine) };
+}
+
+/** Names every option that `playJob` reads beside a plan. A scenario brings its own network and members. */
+function replayCommand({ seed, scenario, latencyMs, loss, payloadBytes }: Job, nodes: number): string {
+  const world =
+    scenario === null
+      ? `--latency ${latencyMs} --loss ${loss} --payload-bytes ${payloadBytes}`
+      : `--scenario ${scenario}`;
+  return `grove-sim --plan FILE --nodes ${nodes} --seed ${seed} ${world}`;
 }
 
 function planOf(job: Job, nodes: number): Plan {
