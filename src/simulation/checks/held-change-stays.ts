@@ -1,21 +1,13 @@
-/**
- * Checks that a change which a member held stays in force, or is named on the leader within a minute of a link. The check
- * knows what the nodes cannot: which payload each one was built on.
- */
-import { isSealed, payloadView, type UndoneChanges } from '../../protocol/index.ts';
+/** Checks that a change which a member held stays in force, or is named on the leader within a minute of a link. */
+import { isSealed, type UndoneChanges } from '../../protocol/index.ts';
 import type { Payload, Place, Version } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
+import { addPublished, buildsOn, isRecovery, type Published } from './published-versions.ts';
 
 const name = 'held-change-stays';
 export const namedWithinMs = 60_000;
 const lookEveryMs = 5_000;
-
-interface Published {
-  readonly version: Version;
-  readonly payload: Payload;
-  readonly parent: Published | null;
-}
 
 /** A payload that the grove went on without. */
 interface Loss {
@@ -35,15 +27,11 @@ export function heldChangeStays(): Check {
   const losses = new Map<Published, Loss>();
   const judged = new Set<Published>();
 
-  /** A payload is stored first by its leader, whose history has the payload that it builds on right below it. */
   function learn(node: SimulatedNode, version: Version): Published | null {
     const known = published.get(version.hash);
     if (known !== undefined) return known;
-    const [newest, below] = node.store.history({ limit: 2 });
-    if (newest?.version.hash !== version.hash) return null;
-    const parent = published.get(below?.version.hash ?? '') ?? null;
-    const learnt = { version, payload: payloadView(newest.signed.payload), parent };
-    published.set(version.hash, learnt);
+    const learnt = addPublished(published, node, version);
+    if (learnt === null) return null;
     for (const loss of losses.values()) forgetRedone(loss, learnt.payload);
     return learnt;
   }
@@ -110,16 +98,6 @@ export function heldChangeStays(): Check {
       loss.holders.set(node, node.restores);
     },
   };
-}
-
-function buildsOn(later: Published, earlier: Published): boolean {
-  for (let step: Published | null = later; step !== null; step = step.parent)
-    if (step === earlier) return true;
-  return false;
-}
-
-function isRecovery(next: Payload, before: Payload): boolean {
-  return next.terms?.[0].grant !== before.terms?.[0].grant;
 }
 
 function lossOf(lost: Published, next: Published): Loss {

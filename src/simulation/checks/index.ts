@@ -14,6 +14,7 @@ import { heldChangeStays } from './held-change-stays.ts';
 import { machineRunsWanted } from './machine-runs-wanted.ts';
 import { membersFindBack } from './members-find-back.ts';
 import { noActorFails } from './no-actor-fails.ts';
+import { noOkIsUndone } from './no-ok-is-undone.ts';
 import { noOlderValues } from './no-older-values.ts';
 import { nothingLeaks } from './nothing-leaks.ts';
 import { oneCommandAnApp } from './one-command-an-app.ts';
@@ -49,6 +50,7 @@ export function standardChecks(): readonly Check[] {
     oneContentPerNumber(),
     secretOnlyForReaders(),
     heldChangeStays(),
+    noOkIsUndone(),
     trustIsMembership(),
     revokedLinksClose(),
     removedStaysOut(),

@@ -148,6 +148,30 @@ export const awayForThreeTerms: Scenario = {
   }),
 };
 
+export const twoHandOvers: Scenario = {
+  name: 'two-hand-overs',
+  about:
+    'The grove is handed to a member that is off, and then to another one. The first member starts behind a cut line.',
+  nodes: 6,
+  nodesMin: 4,
+  write: (random, nodes) => ({
+    plan: [
+      ...at(0, { do: 'crash', node: 1 }),
+      ...at(second, { do: 'hand-over', node: 1 }),
+      // Node 3 keeps the first hand-over for node 1.
+      ...at(5 * second, { do: 'partition', parts: split(random, nodes, [2], [1, 3]) }),
+      ...at(6 * second, { do: 'hand-over', node: 1 }),
+      ...at(7 * second, { do: 'standby', node: 2 }),
+      ...at(8 * second, { do: 'hand-over', node: 2 }),
+      ...publishesOf(2, 45 * second, 2, 'second'),
+      ...at(50 * second, { do: 'start', node: 1 }),
+      ...publishesOf(1, 90 * second, 2, 'first'),
+      ...at(2 * minute, { do: 'mend' }),
+      ...publishes(3 * minute, 2, second, 'together'),
+    ],
+  }),
+};
+
 export const formerLeaderAgain: Scenario = {
   name: 'former-leader-again',
   about:
@@ -258,6 +282,7 @@ export const leaderChanges: readonly Scenario[] = [
   grantTakenBack,
   recoveriesAtOnce,
   awayForThreeTerms,
+  twoHandOvers,
   formerLeaderAgain,
   groveOfTwo,
   thief,

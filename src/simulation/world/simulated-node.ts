@@ -111,6 +111,8 @@ export class SimulatedNode {
   diesAt: ((point: CrashPoint) => boolean) | null = null;
   /** Times its disk was put back, or lost what a member need not flush at once: its numbers may fall once each time. */
   restores = 0;
+  /** How many times its disk was restored from a backup or damaged. Unlike `restores`, it counts no power cut. */
+  disksLost = 0;
   /** The payload on the node's disk; null outside a grove. */
   onDisk: Version | null;
   /** The version that the node had when its store was damaged, until it stores that one or a later one, or leaves. */
@@ -300,6 +302,7 @@ export class SimulatedNode {
     this.#replaceDisk(image);
     this.#wasInterrupted = false;
     this.restores += 1;
+    this.disksLost += 1;
     // The machine was off meanwhile.
     this.programs.stopAll();
     this.#world.noted(this, 'restored', '');

@@ -1,0 +1,37 @@
+/** Records what the nodes cannot know: which payload each one was built on. */
+import { payloadView } from '../../protocol/index.ts';
+import type { Payload, Version } from '../../protocol/types.ts';
+import type { SimulatedNode } from '../world/simulated-node.ts';
+
+export interface Published {
+  readonly version: Version;
+  readonly payload: Payload;
+  readonly parent: Published | null;
+}
+
+/**
+ * Adds a version that the node has just stored to `published`, which is by hash. A payload is stored first by its leader, whose history
+ * has the payload that it builds on right below it.
+ */
+export function addPublished(
+  published: Map<string, Published>,
+  node: SimulatedNode,
+  version: Version,
+): Published | null {
+  const [newest, below] = node.store.history({ limit: 2 });
+  if (newest?.version.hash !== version.hash) return null;
+  const parent = published.get(below?.version.hash ?? '') ?? null;
+  const added = { version, payload: payloadView(newest.signed.payload), parent };
+  published.set(version.hash, added);
+  return added;
+}
+
+export function buildsOn(later: Published, earlier: Published): boolean {
+  for (let step: Published | null = later; step !== null; step = step.parent)
+    if (step === earlier) return true;
+  return false;
+}
+
+export function isRecovery(next: Payload, before: Payload): boolean {
+  return next.terms?.[0].grant !== before.terms?.[0].grant;
+}
