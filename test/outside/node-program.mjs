@@ -1,6 +1,6 @@
 /**
- * `node-program.mjs DATA_DIR ADDRESS SKEW_MS` embeds one node through the package's public entry. It passes its parent's requests
- * on to the node, and tells the parent all that it reads there. It is JavaScript, so that a start needs no compiler.
+ * `node-program.mjs DATA_DIR ADDRESS SKEW_MS` embeds one node. It passes its parent's requests on to the node, and tells the parent all
+ * that it reads there. It is JavaScript and loads the bundle that `seedlingd` runs, so that a start is quick.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -11,7 +11,9 @@ const realNow = Date.now;
 Date.now = () => realNow() + skewMs;
 
 /** @type {typeof import('../../src/daemon/index.ts')} */
-const { startNode } = await import(new URL('../../dist/src/daemon/index.js', import.meta.url).href);
+const { startNode } = await import(
+  new URL('../../dist/src/daemon/bundled/start-node.js', import.meta.url).href
+);
 const node = await startNode({ dataDir, listen: [address], tcp: false });
 /** Reads follow each other, so that their order is known. */
 let reading = Promise.resolve();

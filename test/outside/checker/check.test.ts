@@ -205,6 +205,12 @@ const exceptions: Record<Exception, Tell> = {
     story.lead(2, 1);
     story.end(2);
   },
+  'too many changes are named': (story) => {
+    story.write(0);
+    story.lead(1, 1);
+    story.write(1);
+    story.end(1, 'mark-1', 'mark-2');
+  },
 };
 
 /** The restored leader uses a number again, and all nodes take the winner. Returns the loser's mark. */

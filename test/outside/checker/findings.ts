@@ -42,6 +42,7 @@ export const exceptionTable = {
   'expect_seq on other content': 'which `expect_seq` does not notice',
   'an undone removal': 'a takeover or a restore can undo the removal',
   'a loss that cannot be named': 'some other losses cannot be named',
+  'too many changes are named': 'may also name too many changes',
 } as const;
 
 export type Breach = keyof typeof breachTable;

@@ -120,9 +120,12 @@ function* judgeNaming(run: Observed, losses: readonly Loss[]): Iterable<Finding>
       ? stated('a loss that cannot be named', witness, detail)
       : breach('an undone change is not named', witness, detail);
   }
-  const inForce = verdict?.undone.filter((change) => final.marks.has(change)) ?? [];
-  if (verdict !== undefined && inForce.length > 0)
-    yield breach('a change in force is named as undone', verdict, inForce.join(', '));
+  if (verdict === undefined) return;
+  // Without their common version, the leader cannot tell which of two sides made a difference.
+  for (const mark of new Set(verdict.undone.filter((change) => final.marks.has(change))))
+    yield run.versions.some((version) => !version.marks.has(mark) && !buildsOn(final, version))
+      ? stated('too many changes are named', verdict, mark)
+      : breach('a change in force is named as undone', verdict, mark);
 }
 
 export function buildsOn(later: Version, earlier: Version): boolean {
