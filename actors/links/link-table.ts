@@ -8,6 +8,8 @@ export interface LinkTable {
   drop(linkId: string): void;
   /** The public keys of the linked peers, as their handshakes proved them. */
   publicKeys(): readonly string[];
+  /** Optional, because a program may bring a table of its own. */
+  ids?(): readonly string[];
   readonly size: number;
 }
 
@@ -22,6 +24,7 @@ export function createLinkTable(): LinkTable {
       links.delete(linkId);
     },
     publicKeys: () => [...links.values()].flatMap(({ publicKey }) => publicKey ?? []),
+    ids: () => [...links.keys()],
     get size() {
       return links.size;
     },

@@ -4,7 +4,7 @@
  */
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
-import { linksName, reportsName, sendFrom } from '../../machines/index.ts';
+import { linksName, peerName, reportsName, sendFrom } from '../../machines/index.ts';
 import type { Clock, Host, Link, TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
 import { callbackActor, type Inbox, unsupervisedInbox } from '../inbox.ts';
@@ -50,14 +50,21 @@ export function listenerActor(
         if (what !== 'network')
           sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
       };
-      watchWorld(ports, tellChange, inbox);
+      const reject = (linkId: string, code: number, reason: string) => {
+        links.get(linkId)?.close(code, reason);
+        links.drop(linkId);
+      };
+      // g[impl membership.supervision]
+      // A link gets its peer actor in the turn in which it opens. One without was dropped by an actor that failed meanwhile.
+      const rejectOwnerless = () => {
+        for (const linkId of links.ids?.() ?? [])
+          if (system.get(peerName(linkId)) === undefined)
+            reject(linkId, closeCodes.protocolError, 'internal mistake on this link');
+      };
+      watchWorld(ports, tellChange, inbox, rejectOwnerless);
 
       receive((event) => {
-        if (event.type === 'link.reject') {
-          links.get(event.linkId)?.close(event.code, event.reason);
-          links.drop(event.linkId);
-          return;
-        }
+        if (event.type === 'link.reject') return reject(event.linkId, event.code, event.reason);
         const { members, farewell, admitsFormer = false } = event;
         if (farewell !== undefined) {
           transport.setTrust((fingerprint) => (isListed(members, fingerprint) ? null : farewell));
@@ -103,11 +110,12 @@ const lookEveryMs = 15_000;
 /** Longer than the delay of a timer on a busy machine. */
 const jumpMs = 5_000;
 
-/** Notices that the machine slept, that its clock was set, or that its network changed, by looking now and then. */
+/** Notices that the machine slept, that its clock was set, or that its network changed, by looking now and then. Each look ends with `looked`. */
 export function watchWorld(
   { clock, host }: { readonly clock: Clock; readonly host: Host },
   changed: (what: 'slept' | 'network' | 'clock') => void,
   inbox: Inbox = unsupervisedInbox(),
+  looked: () => void = () => {},
 ): () => void {
   let wall = clock.now();
   let monotonic = clock.monotonicMs();
@@ -127,6 +135,7 @@ export function watchWorld(
     const state = host.networkState();
     if (state !== network) changed('network');
     network = state;
+    looked();
   }
 
   return () => timer.clear();
