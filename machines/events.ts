@@ -340,6 +340,10 @@ export interface OpenedStore {
 export type StoreReopened = { readonly type: 'store.reopened' } & OpenedStore &
   Omit<GroveResume, 'type' | 'actor'>;
 export type RejoinEnded = { readonly type: 'rejoin.ended' };
+/** The applier has failed, and the supervisor knows the version with this hash as the stored one. */
+export type StoreCompare = { readonly type: 'store.compare'; readonly hash: string };
+/** The store holds another version than the supervisor knows. */
+export type StoreAhead = { readonly type: 'store.ahead' };
 /** Close every link and stop. */
 export type Shutdown = { readonly type: 'shutdown' };
 export type OperatorToSupervisor =

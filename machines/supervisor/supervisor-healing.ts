@@ -16,6 +16,31 @@ import type { SupervisorContext, SupervisorEffect, SupervisorStep } from './supe
 import { renewDaemonActors } from './supervisor-daemon-actors.ts';
 import { restartServices } from './supervisor-services.ts';
 
+/** The new links of a reread bring the version again at once. Without this bound, a lasting mistake would make the node give up. */
+const rereadsMax = 2;
+
+// g[impl membership.reread]
+/** Whether the failure of this child is worth a reread. */
+export function mayHaveLostVersion(context: SupervisorContext, actorId: string): boolean {
+  if (!mayReread(context)) return false;
+  if (actorId !== 'applier') return actorId === 'publisher';
+  // With more peers the version comes again by itself, and after a reread each of them would bring it.
+  const greeted = Object.values(context.links).filter(({ greetedAt }) => greetedAt !== null);
+  return new Set(greeted.map(({ fingerprint }) => fingerprint)).size <= 1;
+}
+
+// g[impl membership.reread]
+/** A version that a failed applier has stored cannot be stored again, however often peers bring it. Only the store can tell. */
+export function compareStore(context: SupervisorContext, actorId: string): SupervisorStep {
+  if (actorId !== 'applier' || context.standing === null || !mayReread(context)) return nothing;
+  return sending({ do: 'bookkeeper', event: { type: 'store.compare', hash: context.standing.version.hash } });
+}
+
+/** A change of groves that fails reads the store by itself. */
+function mayReread(context: SupervisorContext): boolean {
+  return context.restarts < rereadsMax && context.changing == null;
+}
+
 // g[impl healing.one-way]
 /** Every child has read from the earlier database, so all begin anew, and the links end. */
 export function resumeReopened(

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import type { AnyActorRef } from 'xstate';
 import { verdictsOf } from '../../actors/gossip/member-verdicts.ts';
 import { plainWork } from '../../actors/index.ts';
-import type { GroveStore, Signer } from '../../src/ports/index.ts';
+import type { GroveStore, PayloadCommit, Signer } from '../../src/ports/index.ts';
 import { LinkChunks } from '../../src/protocol/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
@@ -25,6 +25,15 @@ function mistake(): void {
 
 function mistakenCommit(store: GroveStore): GroveStore {
   return lookAtCommits(store, mistake);
+}
+
+function mistakenAfterCommit(store: GroveStore): GroveStore {
+  const failing = (commit: GroveStore['commitPayload']) => (version: PayloadCommit) => {
+    commit(version);
+    mistake();
+  };
+  const commitPayload = failing(store.commitPayload);
+  return { ...store, commitPayload, commitPayloadUnflushed: commitPayload };
 }
 
 function mistaken(method: 'savePeers' | 'formerMembers' | 'parked' | 'appendEvents') {
@@ -106,7 +115,8 @@ describe('an actor that fails is replaced', () => {
       expect(node.system.enrolments.peers(), name).toHaveLength(links.length);
       expect(node.system.linkCount(), name).toBe(links.length);
       // A new dial loop begins its first round before it hears of the links, and the newer of two links stays.
-      if (name !== 'links' && name !== 'dialLoop')
+      const rereads = name === 'publisher' || (name === 'applier' && links.length === 1);
+      if (name !== 'links' && name !== 'dialLoop' && !rereads)
         expect(Object.keys(node.context.links), name).toEqual(links);
     }
     // The peer actors of the failed links actor end after their parent, and XState warns of nothing else.
@@ -141,16 +151,69 @@ describe('an actor that fails is replaced', () => {
     expect(await member.join(leader)).toMatchObject({ ok: true });
   });
 
-  // g[verify membership.supervision]
-  it('a failed applier is replaced and stores the next payload', async () => {
+  // g[verify membership.supervision] g[verify membership.reread]
+  it('a member with one link still gets the version at which its applier failed', async () => {
     const nodes = await grove.formed(2, (number) => (number === 2 ? { wrapStore: mistakenCommit } : {}));
     const [leader, member] = nodes as [TestNode, TestNode];
     mistakes = 1;
-    await leader.set('greeting', 'lost');
+    await leader.set('greeting', 'sent twice');
     grove.advance(1_000);
-    expect([member.seq, member.context.restarts, mistakes]).toEqual([2, 1, 0]);
+    expect([member.seq, member.context.restarts, mistakes]).toEqual([3, 1, 0]);
     expect(member.failedActors).toMatchObject([{ actor: 'applier', detail: 'a mistake of ours' }]);
     await expectGoesOn(nodes, { restarts: 1 });
+  });
+
+  // g[verify membership.reread]
+  it.each([2, 4])(
+    'in a grove of %i, a version that the applier can never take does not end the member',
+    async (size) => {
+      const nodes = await grove.formed(size, (number) => (number === 2 ? { wrapStore: mistakenCommit } : {}));
+      const [leader, member] = nodes as [TestNode, TestNode];
+      grove.advance(60_000);
+      mistakes = 100;
+      await leader.set('greeting', 'never');
+      grove.advance(600_000);
+      // One failure for each peer that brings the version, or for the one peer and two rereads.
+      expect(member.failedActors.length).toBeOneOf([2, 3]);
+      mistakes = 0;
+      await expectGoesOn(nodes, { restarts: 0 });
+    },
+  );
+
+  // g[verify membership.reread]
+  it('a member with two links works with the version that its applier stored before it failed', async () => {
+    const nodes = await grove.formed(3, (number) => (number === 2 ? { wrapStore: mistakenAfterCommit } : {}));
+    const [leader, member] = nodes as [TestNode, TestNode];
+    grove.advance(60_000);
+    expect(Object.keys(member.context.links)).toHaveLength(2);
+    mistakes = 1;
+    await leader.set('greeting', 'stored');
+    grove.advance(5_000);
+    expect([member.hash, member.failedActors.length]).toEqual([leader.hash, 1]);
+  });
+
+  // g[verify membership.reread] g[verify leader.failed-publish]
+  it('a leader spreads the version that its publisher stored before it failed, and publishes on top of it', async () => {
+    const nodes = await grove.formed(2, (number) => (number === 1 ? { wrapStore: mistakenAfterCommit } : {}));
+    const [leader, member] = nodes as [TestNode, TestNode];
+    mistakes = 1;
+    expect(await leader.set('greeting', 'stored')).toMatchObject({
+      reason: { message: expect.stringContaining('see whether the change is in') },
+    });
+    grove.advance(5_000);
+    expect([member.param('greeting'), leader.failedActors.length]).toEqual(['stored', 1]);
+    await expectGoesOn(nodes, { restarts: 1 });
+  });
+
+  // g[verify membership.reread]
+  it('a node leads the grove that its publisher founded before it failed', async () => {
+    const node = grove.node(1, { wrapStore: mistakenAfterCommit });
+    mistakes = 1;
+    const answer = await until(
+      grove,
+      node.system.request({ type: 'found', requestId: 'f', label: 'one', actor: operator }),
+    );
+    expect([answer.ok, node.state]).toEqual([false, { member: 'leading' }]);
   });
 
   // g[verify membership.supervision] g[verify leader.failed-publish]

@@ -87,7 +87,6 @@ describe('a child that fails', () => {
   it.each([
     ['endpoint', [trust(members)]],
     ['bookkeeper', []],
-    ['applier', []],
     [
       'tree',
       [
@@ -117,11 +116,28 @@ describe('a child that fails', () => {
     expect(rows).toEqual([forgiven, { stop: name }, { spawn: name, input: expect.anything() }, ...primed]);
   });
 
+  const twoFailures = [broken('tree'), broken('tree')];
+
+  // g[verify membership.reread]
+  it('is replaced when it is the applier of a node with two peers, and the store is asked for its version', () => {
+    const { value, rows, snapshot } = step(pair, linked, broken('applier'));
+    expect([value, rows]).toEqual([
+      linked.value,
+      [
+        { to: 'bookkeeper', event: { type: 'store.compare', hash: held.version.hash } },
+        forgiven,
+        { stop: 'applier' },
+        { spawn: 'applier', input: expect.anything() },
+      ],
+    ]);
+    expect(walk(pair, snapshot, { type: 'store.ahead' }).value).toBe('healing');
+  });
+
   // g[verify membership.supervision] g[verify leader.failed-publish]
-  it('is replaced when it is the publisher: its changes are answered, members need not greet again', () => {
-    const waiting = walk(pair, leadingLinked, publish, { ...publish, requestId: 'q' });
+  it('is replaced without a reread at the third failure: the publisher’s changes are answered, members need not greet again', () => {
+    const waiting = walk(pair, leadingLinked, ...twoFailures, publish, { ...publish, requestId: 'q' });
     const { rows, changes } = step(pair, waiting, broken('publisher'));
-    expect(changes).toEqual({ restarts: 1, publishing: [] });
+    expect(changes).toEqual({ restarts: 3, publishing: [] });
     expect(rows).toEqual([
       forgiven,
       { stop: 'publisher' },
@@ -134,8 +150,8 @@ describe('a child that fails', () => {
   });
 
   // g[verify membership.supervision]
-  it('while joining, a failed applier restarts with the awaited invitation', () => {
-    const applier = step(pair, joining, broken('applier'));
+  it('while joining, an applier that is replaced without a reread gets the awaited invitation', () => {
+    const applier = step(pair, walk(pair, joining, ...twoFailures), broken('applier'));
     expect(applier.rows.at(-1)).toEqual({ to: 'applier', event: { type: 'join.began', pin: join.pin } });
   });
 

@@ -110,7 +110,8 @@ describe('founding', () => {
         { stop: 'publisher' },
       ],
     ]);
-    const crashed = step(pair, founding, broken('publisher'));
+    // The first two failures lead through a reread.
+    const crashed = step(pair, walk(pair, founding, broken('tree'), broken('tree')), broken('publisher'));
     expect([crashed.value, settled(crashed.rows), crashed.rows.at(-1)]).toEqual([
       'outside',
       [refusedWith('f', 'internal', expect.stringContaining('publishing failed inside the node'))],

@@ -142,9 +142,12 @@ class Turn {
     const params = Object(action.params);
     const targetId = params.targetId ?? params.to?.name;
     if (targetId === 'links' || targetId === 'supervisor') this.send(targetId, params.event);
-    else if (action.type === 'xstate.spawnChild' && params.id === 'links')
+    else if (action.type === 'xstate.spawnChild' && params.id === 'links') {
+      // The peer actors of an earlier links actor have ended with it.
+      for (const id of Object.keys(this.#snapshots.links?.children ?? {}))
+        this.#outer.actionExecutor({ ...action, type: 'xstate.stopChild', params: { id } });
       this.take('links', (scope) => this.#machines.links.getInitialSnapshot(scope, params.input));
-    else if (!unwatched.includes(params.event?.to ?? targetId ?? action.type))
+    } else if (!unwatched.includes(params.event?.to ?? targetId ?? action.type))
       this.#outer.actionExecutor(
         targetId === undefined ? action : { ...action, params: { ...params, targetId } },
       );

@@ -185,6 +185,9 @@ export function payloadEvents(moment: SupervisorMoment): readonly SupervisorPoss
     possible('a payload waits for the disk', { type: 'payload.received', fingerprint: 'a', seq }),
     possible('degraded', { type: 'store.degraded', detail: 'full' }),
     possible('recovered', { type: 'store.recovered' }),
+    ...(held !== null && rises && memory.restarts > 0
+      ? [possible('the store is ahead', { type: 'store.ahead' })]
+      : []),
   ];
 }
 
@@ -298,7 +301,11 @@ export function failures({
   surroundings,
   reach,
 }: SupervisorMoment): readonly SupervisorPossible[] {
-  const enough = /(actors fail|begins again)$/.test(start.name) ? 6 : 1;
+  const enough = /(actors fail|begins again)$/.test(start.name)
+    ? 6
+    : start.name.endsWith('applier fails')
+      ? 3
+      : 1;
   const links = Object.values(memory.linkFailures).reduce((sum, count) => sum + count, 0);
   const most = start.name.endsWith('link fails') ? 6 : 1;
   if (reach === 'graph' && (memory.restarts >= enough || links >= most)) return [];
@@ -329,10 +336,11 @@ export function reopenings({
   revoked,
   links,
   beginnings,
+  restarts,
 }: SupervisorMemory): readonly SupervisorPossible[] {
   const fails = beginnings < 8 ? [breaks('reopenStore')] : [];
-  // Links close sooner than the shortest back-off ends.
-  if (Object.keys(links).length > 0) return fails;
+  // Links close sooner than the shortest back-off ends. A reread after a failure, which still counts, does not wait for them.
+  if (Object.keys(links).length > 0 && restarts === 0) return fails;
   const stored = held && standing(held.seq + 1, held.role, held.members);
   const rest = {
     companions: [],

@@ -149,6 +149,11 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
       input: inputOf({ standing: followed }),
       only: /^(an app|the app|leave$|departed|found$|shutdown|paramActuator breaks)/,
     },
+    {
+      name: 'a member whose applier fails',
+      input: inputOf({ standing: followed }),
+      only: /^([12] (is acc|greets$)|applier breaks|the store is ahead|reopened)/,
+    },
     { name: 'the leader', input: inputOf({ standing: led }), only: leads },
     { name: 'a member whose actors fail', input: inputOf({ standing: followed }), only: breaks },
     {
@@ -185,6 +190,8 @@ export const supervisorModel: Model<SupervisorMachine, SupervisorMemory> = {
   ],
   alphabet: (moment) => {
     const { start, memory, reach } = moment;
+    // A reread after a failure ends in the turn in which it begins, so only waiting requests come between.
+    if (memory.life === 'healing' && memory.restarts > 0) return [...requests(memory), ...reopenings(memory)];
     if (memory.life === 'healing') return [...requests(memory), ...linkEvents(moment), ...reopenings(memory)];
     // What members live through is the business of the other starts.
     const isIn = ['following', 'leading', 'leaving'].includes(memory.life);

@@ -86,7 +86,7 @@ function dueToTree(
   const opened = Object.keys(next.links).filter((id) => isReplaced || !(id in before.links));
   const gone = Object.keys(before.links).filter((id) => !(id in next.links));
   const isLeft =
-    (next.life === 'outside' || next.life === 'failed') &&
+    ['outside', 'failed', 'healing'].includes(next.life) &&
     ['joining', 'leaving'].includes(before.life) &&
     next.standing === null;
   return [

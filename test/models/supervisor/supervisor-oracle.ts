@@ -24,7 +24,10 @@ const working: readonly Life[] = [
   'leaving',
   'healing',
 ];
+/** The states in which a failed applier or publisher may have had a version. */
+const writing: readonly Life[] = ['founding', 'joining', 'following', 'leading', 'revoked'];
 const restartsMax = 5;
+const rereadsMax = 2;
 const linkFailuresMax = 5;
 const reportersMin = 2;
 const services = ['applier', 'bookkeeper', 'dialLoop', 'endpoint', 'paramActuator', 'tree'];
@@ -61,7 +64,7 @@ export function judgeSupervisor(before: SupervisorMemory, step: Step): Superviso
   const known = hear({ ...before, open: answered }, step);
   const life = lifeAfter(before, known, step);
   // Ending a join also ends its disk error.
-  const isGivenUp = life === 'outside' || life === 'failed';
+  const isGivenUp = ['outside', 'failed', 'healing'].includes(life);
   const degraded = known.degraded && !(before.life === 'joining' && isGivenUp);
   const trusted = trustIn(step.rows) ?? before.trusted;
   const isJoinOver =
@@ -134,7 +137,9 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
     case 'beginnings.forgiven':
       return { ...memory, beginnings: 0 };
     case 'store.reopened':
-      return { ...memory, standing: heldOf(event.standing), reporters: [], degraded: false };
+      return { ...memory, standing: heldOf(event.standing), links: {}, reporters: [], degraded: false };
+    case 'store.ahead':
+      return writing.includes(life) ? { ...memory, life: 'healing' } : memory;
     case 'restart.forgiven':
       return { ...memory, restarts: Math.max(0, memory.restarts - 1) };
     default:
@@ -218,7 +223,13 @@ function fails(memory: SupervisorMemory, event: SupervisorEvent, after: Step['af
     !services.includes(id) || after.children.some((child) => child.id === id),
     'a failed actor is replaced',
   );
-  return { ...memory, restarts: restarts + 1 };
+  // g[verify membership.reread]
+  const peers = new Set(
+    Object.values(links).flatMap(({ greeted, fingerprint }) => (greeted ? [fingerprint] : [])),
+  );
+  const isWriter = id === 'publisher' || (id === 'applier' && peers.size <= 1);
+  const rereads = isWriter && restarts < rereadsMax && writing.includes(life);
+  return { ...memory, restarts: restarts + 1, life: rereads ? 'healing' : life };
 }
 
 /** The payload that was stored is in force. */
@@ -358,7 +369,8 @@ function judgeAlways(
   if (life === 'stopped') return;
   const member = ['following', 'leading', 'leaving'].includes(life);
   const ids = children.map(({ id }) => id);
-  if (life !== 'leaving') {
+  // A reread keeps the trust gate for its one step.
+  if (life !== 'leaving' && life !== 'healing') {
     const fetcher = life === 'revoked' && standing !== null ? [standing.leaderFingerprint] : [];
     const members = member ? (standing?.members ?? []) : fetcher;
     demand(trusted.join() === members.join(), `trusts ${trusted}, should trust ${members}`);
