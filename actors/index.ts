@@ -11,7 +11,7 @@ export { fetchTroubleOf } from './files/fetch-progress.ts';
 export { relayStateOf, treeStateOf } from './gossip/gossip-states.ts';
 export { bookOf, verdictsOf } from './gossip/member-verdicts.ts';
 export type { GroveCounters, GroveLog, GrovePorts, NodePorts } from './grove-ports.ts';
-export { callbackActor } from './inbox.ts';
+export { callbackActor, handledEvent } from './inbox.ts';
 export { noticesOf } from './notice-board.ts';
 export type { EventLog } from './operators/event-log.ts';
 export type { SettledRequest } from './operators/request-desk.ts';

@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { membersMax } from '../protocol/index.ts';
 import { type Plan, play, shrink as shrinkPlan } from './plan/index.ts';
+import { isMistake } from './plan/mistake-instructions.ts';
 import { planSchema } from './plan/plan-schema.ts';
 import { watchStates } from './report/state-watch.ts';
 import { traceHeadOf, traceParts } from './report/trace-file.ts';
@@ -115,6 +116,7 @@ function refuseMistakes(simulation: Simulation): void {
   if (error !== undefined) throw new TypeError(`the simulation is invalid:\n${z.prettifyError(error)}`);
   const { nodes, plan } = simulation;
   for (const [index, step] of plan.entries()) {
+    if (isMistake(step)) throw new TypeError(`plan[${index}] is a step that only grove-sim plays`);
     const absent = nodesOf(step).find((node) => node >= nodes);
     if (absent !== undefined)
       throw new TypeError(`plan[${index}] names node ${absent}, but the nodes are 0 to ${nodes - 1}`);

@@ -8,9 +8,9 @@ import type { Check } from '../world/world.ts';
 export function phasesFollowArrows(): Check {
   return {
     name: 'phases-follow-arrows',
-    afterStep: (_world, { process }) => {
+    afterStep: (_world, { process, planted }) => {
       const app = process?.system.supervisor.system.get(actuatorName)?.getSnapshot().context?.broken[0];
-      return app === undefined ? null : `the actor of the app ${app} failed`;
+      return app === undefined || planted.count > 0 ? null : `the actor of the app ${app} failed`;
     },
     atEnd: (world) =>
       world.honest.flatMap((node) => {

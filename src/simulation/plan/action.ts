@@ -9,6 +9,7 @@ import type { FileInstruction } from './file-instructions.ts';
 import type { HubInstruction } from './hub-instructions.ts';
 import type { LevelInstruction } from './level-instructions.ts';
 import type { MachineInstruction } from './machine-instructions.ts';
+import type { MistakeInstruction } from './mistake-instructions.ts';
 import type { RescueInstruction } from './rescue-instructions.ts';
 import type { SecretInstruction } from './secret-instructions.ts';
 import type { ServiceInstruction } from './service-instructions.ts';
@@ -79,6 +80,7 @@ export type Instruction =
   | { readonly do: 'unset'; readonly name: string }
   | SecretInstruction
   | LevelInstruction
+  | MistakeInstruction
   | RescueInstruction
   | HubInstruction
   | ServiceInstruction

@@ -18,6 +18,7 @@ import { carryOutOnHub } from './hub-instructions.ts';
 import { carryOutOnLevels } from './level-instructions.ts';
 import { lyingOf } from './lies.ts';
 import { carryOutOnMachine } from './machine-instructions.ts';
+import { plantMistake } from './mistake-instructions.ts';
 import { carryOutRescue } from './rescue-instructions.ts';
 import { setSecret } from './secret-instructions.ts';
 import { carryOutOnService } from './service-instructions.ts';
@@ -152,6 +153,10 @@ function carryOutAt(world: World, node: SimulatedNode, action: NodeAction, { bac
       return;
     case 'start':
       node.start();
+      return;
+    case 'throw':
+    case 'store-error':
+      plantMistake(node, action);
       return;
     case 'clock':
       node.setClock(action.skewMs);

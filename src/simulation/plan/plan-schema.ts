@@ -9,6 +9,7 @@ import { fileSchemas } from './file-instructions.ts';
 import { hubSchemas } from './hub-instructions.ts';
 import { levelSchemas } from './level-instructions.ts';
 import { machineSchemas } from './machine-instructions.ts';
+import { mistakeSchemas } from './mistake-instructions.ts';
 import { rescueSchemas } from './rescue-instructions.ts';
 import { serviceSchemas } from './service-instructions.ts';
 import { signerSchema } from './signer-instructions.ts';
@@ -71,6 +72,7 @@ const actions = [
   action({ do: z.literal('recovery-key') }),
   action({ do: z.literal('steal'), node, from: node }),
   ofNode('remove-everybody'),
+  ...mistakeSchemas,
   ...rescueSchemas,
   ...hubSchemas,
   ...levelSchemas,

@@ -65,6 +65,8 @@ export function play(options: PlayOptions): Played {
   });
   const world = new World({ ...options, checks, losePower });
   if (options.plan.some((action) => action.do === 'upload')) giveBlockStores(world);
+  for (const action of options.plan)
+    if (action.do === 'store-error') world.nodes[action.node]?.makeStoreFallible();
   options.prepare?.(world);
   const asleep = new Set(options.asleep ?? []);
   for (const node of world.nodes) {
@@ -124,6 +126,7 @@ function heal(world: World, tell: () => void): void {
   for (const node of world.nodes) {
     node.diesAt = null;
     node.diskIsFull = false;
+    node.planted.cancel();
     node.commitMs = 0;
     node.setClock(0);
     node.manners.clear();

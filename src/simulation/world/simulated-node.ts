@@ -24,6 +24,7 @@ import { healedAfterDamage, type StoreDamage } from './damaged-store.ts';
 import type { Due } from './due-heap.ts';
 import { ModelledMachine } from './modelled-machine.ts';
 import { NodeClock } from './node-clock.ts';
+import { PlantedMistakes } from './planted-mistakes.ts';
 import { Programs } from './programs.ts';
 import type { RefusalBook } from './refusals.ts';
 import { SeededRandom } from './seeded-random.ts';
@@ -57,6 +58,7 @@ export interface Lying {
 }
 
 const unaskedEveryMs = 2_000;
+const restartMs = 1_000;
 
 /** What is wrong with the nodes, for tests that show what the checks catch. */
 export interface Mistakes {
@@ -141,6 +143,8 @@ export class SimulatedNode {
   /** Null unless the plan models the packages, the unit and the process of a service. */
   machine: ModelledMachine | null = null;
   readonly signers = new SimulatedSigners();
+  readonly planted = new PlantedMistakes((detail) => this.#world.noted(this, 'mistake', detail));
+  #isStoreFallible = false;
   readonly #unflushed: UnflushedWrites | null;
   #lying: Lying | null = null;
   readonly #world: NodeWorld;
@@ -202,6 +206,7 @@ export class SimulatedNode {
     if (this.process !== null) return;
     this.starts += 1;
     this.machine?.boot();
+    this.planted.cancel();
     const world = this.#world;
     const clock = new NodeClock(world.time, this.number);
     clock.skewMs = this.skewMs;
@@ -211,8 +216,9 @@ export class SimulatedNode {
     if (this.#lying !== null) transport.tamper = this.#lying.spoil;
     transport.tamperFrame = (frame) => this.tamperFrame(frame);
     transport.knowsPacking = !world.sites.withoutPacking?.includes(number);
+    const ports = world.mistakes.ports(this, this.#ports(clock, transport, hooks));
     const system = createGroveSystem({
-      ports: world.mistakes.ports(this, this.#ports(clock, transport, hooks)),
+      ports: this.#isStoreFallible ? { ...ports, store: this.planted.fallible(ports.store) } : ports,
       work: world.sites.released?.includes(number) ? asReleased(world.shared.work) : world.shared.work,
       metered: world.sites.metered?.includes(number) ?? false,
       log: { warn: (message) => world.noted(this, 'warn', message) },
@@ -220,7 +226,8 @@ export class SimulatedNode {
       strictTimestampWindow: this.strictTimestampWindow,
       ...(world.inspector === null ? {} : { inspect: world.inspector.of(this) }),
       ...(world.mistakes.supervisor === undefined ? {} : { supervisor: world.mistakes.supervisor }),
-      failed: (detail) => world.failed(this, detail),
+      failed: (detail) =>
+        this.planted.count === 0 ? world.failed(this, detail) : this.#restartFailed(detail),
     });
     this.#wasInterrupted = false;
     this.#unflushed?.processStarted();
@@ -237,6 +244,20 @@ export class SimulatedNode {
     // Ends with the clock of the process.
     shareKeys({ system, clock, ownFingerprint: fingerprint });
     world.noted(this, 'started', `start ${this.starts}`);
+  }
+
+  /** To be called before the node starts. Only such nodes pay for a count of their store's calls. */
+  makeStoreFallible(): void {
+    this.#isStoreFallible = true;
+  }
+
+  /** A planted mistake has made the node give up. Its process ends, and a service manager starts the next one. */
+  #restartFailed(detail: string): void {
+    const world = this.#world;
+    world.noted(this, 'failed', detail);
+    if (this.process !== null) this.process.transport.isDead = true;
+    world.later(0, () => this.crash(), this.number);
+    world.later(restartMs, () => this.start(), this.number);
   }
 
   modelMachine(): void {
