@@ -179,21 +179,27 @@ it('closes its links, and stops its actors, when the supervisor itself throws', 
   expect([codesOf(member)[0], warn.mock.calls.length]).toEqual(['node-failed', 1]);
 });
 
-// i[verify library.watch] g[verify membership.begin-again]
-it('finds the version that its publisher stored before it threw', async () => {
-  warningsOfProcess();
-  const [node] = (await groveOf()) as [OperatedNode];
-  const seen: unknown[] = [];
-  node.watch('motd', (value) => seen.push(value));
-  const set = (value: string) => node.request('/grove/params/set', { name: 'motd', value });
-  vi.spyOn(RecordKeeper.prototype, 'noteVersion').mockImplementationOnce(() => {
-    throw new Error('a mistake of ours');
-  });
-  onTestFinished(() => void vi.restoreAllMocks());
-  // Each replacement of the publisher begins from the version before, and breaks an invariant.
-  for (const value of ['stored', '2', '3', '4', '5', '6'])
-    expect(await set(value)).toMatchObject({ ok: false });
-  node.system.supervisor.send({ type: 'beginning.due' });
-  expect(await set('next')).toMatchObject({ ok: true });
-  expect(seen).toEqual([undefined, 'stored', 'next']);
-});
+// i[verify library.watch] g[verify membership.reread] g[verify membership.begin-again]
+it.each(['at once', 'when it begins again'])(
+  'finds the version that its publisher stored before it threw, %s',
+  async (when) => {
+    warningsOfProcess();
+    const [node] = (await groveOf()) as [OperatedNode];
+    const seen: unknown[] = [];
+    node.watch('motd', (value) => seen.push(value));
+    const set = (value: string) => node.request('/grove/params/set', { name: 'motd', value });
+    vi.spyOn(RecordKeeper.prototype, 'noteVersion').mockImplementationOnce(() => {
+      throw new Error('a mistake of ours');
+    });
+    onTestFinished(() => void vi.restoreAllMocks());
+    if (when === 'at once') expect(await set('stored')).toMatchObject({ ok: false });
+    else {
+      // After two failures nothing is reread. Each new publisher then begins from the version before, and breaks an invariant.
+      for (const name of ['tree', 'reports']) node.system.supervisor.system.get(name).send(poison());
+      for (const value of ['stored', '2', '3', '4']) expect(await set(value)).toMatchObject({ ok: false });
+      node.system.supervisor.send({ type: 'beginning.due' });
+    }
+    expect(await set('next')).toMatchObject({ ok: true });
+    expect(seen).toEqual([undefined, 'stored', 'next']);
+  },
+);
