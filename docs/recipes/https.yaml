@@ -62,7 +62,7 @@ render:
               while grep -qsxF "$listed" "$file"; do
                 app=$(basename "${file%/*}" | cut -c 2-)
                 ((waited++ < 20)) ||
-                  refuse "the next certificate lacks $name, which the app $app lists: keep it in https-names and the certificate, or take $listed from $app-names" 75
+                  refuse "the next certificate lacks $name, which the app $app lists: keep it in https-names and the certificate, or take $listed from $app-names. If app-$app is unset, retire its service (docs/releasing.md)" 75
                 sleep 1
               done
             done

@@ -132,7 +132,8 @@ describe.each([
   ['a given certificate', 'leaf middle'],
   ["certbot's next certificate", ''],
 ])('%s that has only the name of the shop', (_, chain) => {
-  const refused = /^75 the next certificate lacks Wiki\.example\.org, which the app wiki lists/;
+  const refused =
+    /^75 the next certificate lacks Wiki\.example\.org, which the app wiki lists.*app-wiki is unset, retire/;
   /** `meanwhile` runs in place of each pause of the check. */
   const judgeBesideWiki = (served: string, reason: string, meanwhile = ':', listed = 'Wiki.example.org') => {
     mkdirSync(join(directory, '.wiki'), { recursive: true });
