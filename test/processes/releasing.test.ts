@@ -261,17 +261,20 @@ it('runs on every site the release that apps fleet names, after each step of the
   expect(passwords()).toEqual(['made-up-new', 'made-up-new']);
 
   write('ana/clone/retired.yaml', page.take('retired.yaml'));
-  // A site that is off keeps the app published, and another app that fails does not.
+  // A site that is off fails the script's check, and another app that fails does not.
   write('ana/clone/other.yaml', 'app: other\nuser: root\non_change: ["false"]\nconfirm: false\n');
   await type('ana', 'seedling-ctl apps deploy other.yaml --on site-1 --timeout 1', {}, 4);
-  const retire = page.take('on your computer');
+  const check = reference.take('in the script, before the unset');
   await lastSite.stop();
   await expect.poll(() => leader.ask('members', 'site-2')).toMatchObject({ state: 'off' });
-  expect(await type('ana', retire, {}, 1)).toMatch(/^false$/m);
+  await type('ana', page.take('on your computer, to stop the service'));
+  expect(await type('ana', 'seedling-ctl apps fleet shop')).toContain('site-2');
+  expect(await type('ana', check, {}, 1)).toMatch(/^false$/m);
   await startSite('site-2');
   await expect.poll(() => existsSync(at('site-2/socket'))).toBe(false);
   await expect.poll(() => leader.ask('members', 'site-2')).toMatchObject({ state: 'up-to-date' });
-  await type('ana', retire);
+  await type('ana', check);
+  await type('ana', page.take('on your computer, to remove the app'));
   await expectRunning(undefined, undefined, undefined);
   expect(['server.js', 'orders'].filter((name) => existsSync(at('site-1/shop', name)))).toEqual(['orders']);
   page.assertAllTaken();
