@@ -23,6 +23,7 @@ import { tryCarriedUpgrade } from './package-tests/carried-upgrade.mjs';
 import { tryDeclared } from './package-tests/declared.mjs';
 import { tryFiles } from './package-tests/files.mjs';
 import { tryFirewall } from './package-tests/firewall.mjs';
+import { tryFirstHour } from './package-tests/first-hour.mjs';
 import { livePackages, tryGoingLive } from './package-tests/going-live.mjs';
 import { tryInstallPage } from './package-tests/install-page.mjs';
 import { tryListedValues } from './package-tests/listed-values.mjs';
@@ -53,6 +54,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   readme           the README's app, judged by nginx
   two-machines     a grove and a local app without root, as in docs/install.md and docs/apps.md
   tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove
+  first-hour       docs/tutorial.md, deploying.md and web-apps.md in a row, at a terminal, without a warning that they do not announce
   bad-days         a signing key is replaced while a site is off, and the leader's upgrade goes back
   recipes          the recipes for services, judged by those
   lists            the recipes for an exporter and for users, with broken versions on trial
@@ -91,6 +93,7 @@ const allParts = [
   'readme',
   'two-machines',
   'tutorial',
+  'first-hour',
   'bad-days',
   'recipes',
   'lists',
@@ -193,7 +196,10 @@ async function prepare() {
     fetchRepository(realRepository, cleanDebian, realPackages);
   if (parts.some((part) => part in webParts) && !existsSync(webRepository))
     fetchRepository(webRepository, cleanDebian, webPackages);
-  if ((parts.includes('going-live') || parts.includes('one-off')) && !existsSync(liveRepository))
+  if (
+    ['first-hour', 'going-live', 'one-off'].some((part) => parts.includes(part)) &&
+    !existsSync(liveRepository)
+  )
     fetchRepository(liveRepository, cleanDebian, livePackages);
   if (parts.includes('apt') && !existsSync(aptRepository))
     fetchRepository(aptRepository, cleanDebian, aptPackages);
@@ -201,7 +207,7 @@ async function prepare() {
   const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
     if (options.packages === undefined) await buildPackages(out, hasArm ? ['x64', 'arm64'] : ['x64']);
-    if (parts.includes('real')) fetchModules(out, realModules);
+    if (parts.includes('real') || parts.includes('first-hour')) fetchModules(out, realModules);
     if (parts.includes('web-releases')) fetchModules(out, webModules);
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
     const again = [
@@ -258,6 +264,7 @@ async function test(out) {
     readme: () => tryReadme(site, image),
     'two-machines': () => tryTwoMachines(site, image),
     tutorial: async () => trySignedApps(await tryTutorial(site, deb), deb),
+    'first-hour': () => tryFirstHour(site, deb, liveRepository),
     'bad-days': () => tryBadDays(site, image, deb),
     recipes: () => tryRecipes(site, image),
     lists: () => tryListedValues(site, image),

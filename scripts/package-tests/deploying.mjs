@@ -23,7 +23,7 @@ export async function setUpReader(leader, sites) {
     await site.run(`seedling-ctl apps trust '${leader.read(`${home}/.ssh/grove-apps.pub`).trim()}'`);
   const variables = `export SEEDLING_HOST=${leader.address}:7891 SEEDLING_FINGERPRINT=${await leader.run('seedling-ctl fingerprint')}\n`;
   const type = (/** @type {string} */ script, exitCode = 0) => leader.type(variables + script, exitCode);
-  return { leader, sites, type };
+  return { leader, computer: leader, sites, type };
 }
 
 /**
@@ -54,7 +54,7 @@ export function copyModules(leader, installed, name) {
  * @param {Reader} reader
  * @param {string} express a directory in which npm has installed it
  */
-export async function tryGuide({ leader, sites, type }, express) {
+export async function tryGuide({ computer, sites, type }, express) {
   const page = new PageBlocks('docs/deploying.md');
   const next = (exitCode = 0) => type(page.take('on your computer'), exitCode);
   const orders = 'http://127.0.0.1:3000/orders';
@@ -62,13 +62,13 @@ export async function tryGuide({ leader, sites, type }, express) {
     for (const site of sites)
       await site.shows(`curl -fsS ${orders}`, new RegExp(`^Shop 2: for-${site.name}\n$`));
   };
-  await copyModules(leader, express, 'shop');
+  await copyModules(computer, express, 'shop');
   await type(
     'mkdir shop/data; touch shop/data/orders.txt; echo PASSWORD=test >shop/.env; echo k8Zq-Vw3x >~/password.txt',
   );
-  await save(leader, 'shop/server.js', page.takeScript());
+  await save(computer, 'shop/server.js', page.takeScript());
   await next();
-  await save(leader, 'shop.yaml', page.take('shop.yaml'));
+  await save(computer, 'shop.yaml', page.take('shop.yaml'));
   await next();
   await next();
   for (const site of sites) {
@@ -85,6 +85,8 @@ export async function tryGuide({ leader, sites, type }, express) {
   await assertSecondRelease();
   assert.match((await next()).stdout, /Cannot find module 'expres'/);
   for (const site of sites.slice(1)) assert.doesNotMatch(await site.run('journalctl -u shop'), /expres'/);
+  await type(`sed -i "s/'expres'/'express'/" shop/server.js; seedling-ctl apps deploy shop.yaml`);
+  await assertSecondRelease();
   // real-migrations.mjs and web-releases.mjs run these.
   for (const comment of ['for Django', 'for Knex', 'for Knex with PostgreSQL']) page.take(comment);
   page.assertAllTaken();

@@ -11,9 +11,10 @@ import { setUpReader } from './deploying.mjs';
 import { home, Router, tryEach } from './machines.mjs';
 import { PageBlocks } from './page-blocks.mjs';
 import { foundGrove } from './recipes.mjs';
-import { save } from './tutorial.mjs';
+import { find, save } from './tutorial.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
+/** @typedef {import('./deploying.mjs').Reader} Reader */
 /** @typedef {Awaited<ReturnType<typeof setUp>>} Scene */
 
 export const livePackages = [
@@ -40,7 +41,8 @@ const status = 'seedling-ctl --json status';
 export async function tryGoingLive(site, image, repository) {
   const scene = await setUp(site, image, repository);
   await tryEach(site, {
-    'the guide leads from a directory to HTTPS on two sites behind NAT': () => trySteps(scene),
+    'the guide leads from a directory to HTTPS on two sites behind NAT': () =>
+      followWebApps(scene, new PageBlocks('docs/web-apps.md')),
     'a run without a renewal publishes nothing, and leaves a trial alone': () => tryOrdinaryDay(scene),
     'the job publishes no key that stands in the file of a certificate': () => tryKeyInCertificate(scene),
     'certificate-ends tells that renewals have stopped': () => tryStoppedRenewals(scene),
@@ -75,15 +77,18 @@ async function setUp(site, image, repository) {
   ]);
   await foundGrove(leader, [first, second]);
   serveRepository(site, leader, repository);
-  const root = await startAuthority(leader);
-  for (const member of [first, second]) member.write('root.crt', root);
-  const { sites, type } = await setUpReader(leader, [first, second]);
-  const renew = (exitCode = 0) => type(`${providerVariables}sh renew.sh`, exitCode);
-  return { leader, sites, first, second, type, renew };
+  await startAuthority(leader, [first, second]);
+  const reader = await setUpReader(leader, [first, second]);
+  leader.write('/etc/sudoers.d/ana', 'ana ALL=(ALL) NOPASSWD: ALL\n');
+  const renew = (exitCode = 0) => reader.type(`${providerVariables}sh renew.sh`, exitCode);
+  return { ...reader, first, second, renew };
 }
 
-/** Returns the root certificate. @param {Machine} machine */
-async function startAuthority(machine) {
+/**
+ * @param {Machine} machine the reader's computer
+ * @param {readonly Machine[]} sites get the root certificate as `root.crt`
+ */
+export async function startAuthority(machine, sites) {
   await machine.run('systemctl mask named; apt-get -qq update; apt-get -qq install lego pebble bind9');
   machine.write('/etc/resolv.conf', 'nameserver 127.0.0.1\n');
   machine.write(
@@ -107,7 +112,8 @@ async function startAuthority(machine) {
     systemd-run -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 pebble -config /etc/pebble.json -dnsserver 127.0.0.1:53`);
   const fetchRoot = 'curl -fsS --cacert /etc/pebble.crt https://localhost:15000/roots/0';
   await machine.shows(fetchRoot, /END CERTIFICATE/);
-  return machine.run(fetchRoot);
+  const root = await machine.run(fetchRoot);
+  for (const member of sites) member.write('root.crt', root);
 }
 
 /** The path of a site's certificate and key, without the ending. @param {Machine} member */
@@ -115,32 +121,39 @@ function filesOf(member) {
   return `${home}/.lego/certificates/_.${member.name}.example.org`;
 }
 
-/** Waits until the site serves the app with the certificate that lego has now. @param {Scene} scene @param {Machine} member */
-async function servesNewest({ leader }, member) {
-  const name = `shop.${member.name}.example.org`;
-  const { fingerprint } = new X509Certificate(leader.read(`${filesOf(member)}.crt`));
+/** Waits until the site serves the app with the certificate that lego has now. @param {Reader} reader @param {Machine} member */
+export async function servesNewest({ computer }, member) {
+  const name = `forum.${member.name}.example.org`;
+  const { fingerprint } = new X509Certificate(computer.read(`${filesOf(member)}.crt`));
   await member.shows(
     `curl -fsS --cacert root.crt --resolve ${name}:443:${member.address} https://${name}/
     openssl s_client -connect ${member.address}:443 -servername ${name} | openssl x509 -noout -fingerprint`,
-    new RegExp(`^Hello from shop\n.*${fingerprint}`),
+    new RegExp(`^Hello from forum\n.*${fingerprint}`),
   );
 }
 
-/** @param {Scene} scene */
-async function trySteps(scene) {
-  const { leader, sites, type } = scene;
-  const page = new PageBlocks('docs/web-apps.md');
+/**
+ * Runs the page's steps for sites behind NAT, until HTTPS answers.
+ *
+ * @param {Reader} reader
+ * @param {PageBlocks} page
+ */
+export async function followWebApps(reader, page) {
+  const { leader, computer, sites, type } = reader;
   const next = () => type(providerVariables + page.take('on your computer'));
   await next();
   const naming = page.take('on your computer, for the host names');
   for (const { name } of sites) await type(naming.replaceAll('site-1', name));
-  await save(leader, 'certificates.yaml', page.take('certificates.yaml'));
-  await save(leader, 'renew.sh', page.take('renew.sh').replace(/(?<=--server )\S+/, directoryUrl));
-  for (const member of sites)
-    await leader.run(`seedling-ctl rename ${await member.run('seedling-ctl fingerprint')} ${member.name}`);
+  await save(computer, 'certificates.yaml', page.take('certificates.yaml'));
+  await save(computer, 'renew.sh', page.take('renew.sh').replace(/(?<=--server )\S+/, directoryUrl));
+  const confirming = page.take('on the leader, for each site');
+  for (const { name } of sites) {
+    const [show = '', rename = ''] = confirming.replaceAll('site-1', name).split('\n');
+    await leader.type(rename.replace('FINGERPRINT', find(/\b[0-9a-f]{64}\b/, await leader.type(show))));
+  }
   await next();
   await type(page.take('on your computer, to turn on HTTPS').replace(/^.*# only for a public server\n/m, ''));
-  for (const member of sites) await servesNewest(scene, member);
+  for (const member of sites) await servesNewest(reader, member);
 }
 
 /** @param {Scene} scene */
@@ -179,7 +192,7 @@ async function tryStoppedRenewals({ leader, sites, type, renew }) {
 /** @param {Scene} scene */
 async function tryMissedPublish(scene) {
   const { leader, first, second, renew } = scene;
-  const instance = "systemctl show -P InvocationID 'shop@*'";
+  const instance = "systemctl show -P InvocationID 'forum@*'";
   const before = await first.run(instance);
   await leader.run('systemctl stop seedlingd');
   await renew(1);

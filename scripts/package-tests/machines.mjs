@@ -19,6 +19,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { stripVTControlCharacters } from 'node:util';
 
 export const environment = {
   PATH: '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
@@ -29,6 +30,11 @@ export const environment = {
 };
 /** Of the user who types the commands of the README and the tutorial. */
 export const home = '/srv/ana';
+/** What that user types when a terminal's output ends with such a question. */
+const answers = new Map([
+  [/\[y\/N\] $/, 'y'],
+  [/Enter .*passphrase.*: $/, 'correct horse'],
+]);
 const commandMsMax = 600_000;
 const pollMs = 1_000;
 /** Version 2 alone, or beside the hierarchy in which systemd tracks processes. */
@@ -170,11 +176,15 @@ export class Router {
   }
 }
 
+/** @typedef {{ readonly script: string, readonly output: string }} Shown */
+
 export class Machine {
   /** @type {import('node:child_process').ChildProcess | null} */
   #nspawn = null;
   #init = '';
   #boots = 0;
+  /** @type {Shown[] | null} */
+  #screen = null;
 
   /**
    * @param {string} name
@@ -284,17 +294,19 @@ export class Machine {
    *
    * @param {string} script
    */
-  async attempt(script) {
+  async attempt(script, answersQuestions = false) {
     const argv = ['--target', this.#init, '--mount', '--uts', '--ipc', '--net', '--pid', '--root', '--wd'];
     const child = spawn('nsenter', [...argv, 'bash', '-ec', `cd /root; ${script}`], {
       env: environment,
-      stdio: ['ignore', 'pipe', 'pipe'],
+      stdio: [answersQuestions ? 'pipe' : 'ignore', 'pipe', 'pipe'],
       timeout: commandMsMax,
     });
     const said = { stdout: '', stderr: '' };
     for (const name of /** @type {const} */ (['stdout', 'stderr']))
-      child[name].on('data', (part) => {
+      child[name]?.on('data', (part) => {
         said[name] += part;
+        for (const [question, answer] of answers)
+          if (answersQuestions && question.test(said[name])) child.stdin?.write(`${answer}\n`);
       });
     const [status] = await once(child, 'close');
     return { status, stdout: said.stdout.trim(), output: said.stdout + said.stderr };
@@ -319,9 +331,29 @@ export class Machine {
   async type(script, exitCode = 0) {
     const quoted = `'${script.replaceAll("'", `'\\''`)}'`;
     // Without a terminal, a question such as that for a passphrase gets an empty answer.
-    const ended = await this.attempt(`cd ~ana; setsid --wait runuser -u ana -- bash -ec ${quoted}`);
+    const ended = await (this.#screen === null
+      ? this.attempt(`cd ~ana; setsid --wait runuser -u ana -- bash -ec ${quoted}`)
+      : this.#attemptAtTerminal(quoted));
+    this.#screen?.push({ script, output: ended.output });
     assert.equal(ended.status, exitCode, `${this.name}$ ${script}\n${ended.output}`);
     return ended;
+  }
+
+  /**
+   * From now on, `type` runs at a terminal, where the user agrees to each question.
+   *
+   * @param {Shown[]} screen gets each script with its output
+   */
+  useTerminal(screen) {
+    this.#screen = screen;
+  }
+
+  /** @param {string} quoted a script, as one word of the shell */
+  async #attemptAtTerminal(quoted) {
+    const terminal = `env TERM=xterm TYPED=${quoted} script -qec 'bash -ec "$TYPED"' /dev/null`;
+    const { status, output } = await this.attempt(`cd ~ana; runuser -u ana -- ${terminal}`, true);
+    const text = stripVTControlCharacters(output).replace(/\r+\n?/g, '\n');
+    return { status, stdout: text.trim(), output: text };
   }
 
   /** @param {string} path */

@@ -55,14 +55,15 @@ function define({ leader }, id, command, { lastDay = dayIn(1), service = 'shop' 
 async function tryFirst(scene) {
   const { member, type } = scene;
   const page = new PageBlocks('docs/web-apps.md');
-  await type(page.take('on your computer, for a command'));
+  const next = () => type(page.take('on your computer, for a command').replaceAll('forum', 'shop'));
+  await next();
   const printing = `user=$(id -un); printf '%s|' "\${user}" "$PASSWORD" "$PORT" "$(findmnt -no FSROOT .)"`;
   define(scene, 'first', `echo first >>data/runs; ${printing}`);
   assert.match((await type(deploy, 4)).output, /first did not run yet/);
   await type(`echo ${password} | seedling-ctl set shop-password - --kind password --on sites
     seedling-ctl apps new shop --from web-service; seedling-ctl apps deploy shop.yaml --on sites`);
   await member.shows(`cat ${runs}`, /^first\n$/, 300_000);
-  const { output } = await type(page.take('on your computer, for a command'));
+  const { output } = await next();
   assert.match(output, /grove-shop\|[^|]+\|8081\|\/srv\/.shop\/8081\/code\|/);
   await type(`${deploy}; seedling-ctl restart shop-task --on site-1 --wait`);
   assert.equal(member.read(runs), 'first\n');

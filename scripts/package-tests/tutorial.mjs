@@ -19,11 +19,22 @@ import { PageBlocks } from './page-blocks.mjs';
  * @param {string} deb
  */
 export async function tryTutorial(site, deb) {
-  const page = new PageBlocks('docs/tutorial.md');
   const fleet = await bootFleet(site, deb);
-  const { laptop, server, sites } = fleet;
+  await tryReadmeApp(fleet, await followTutorial(fleet));
+  await addHub(fleet);
+  return fleet;
+}
+
+/**
+ * Runs every block of the page, and returns the line that sets the laptop's variables.
+ *
+ * @param {Fleet} fleet
+ */
+export async function followTutorial(fleet) {
+  const page = new PageBlocks('docs/tutorial.md');
+  const { laptop, server, hub, sites } = fleet;
   const install = page.take('on every machine');
-  await Promise.all(site.machines.map((machine) => machine.type(install)));
+  await Promise.all([laptop, server, hub, ...sites].map((machine) => machine.type(install)));
   await laptop.type(page.take('on laptop'));
 
   const variables = await deployFirstApp(fleet, page);
@@ -41,7 +52,15 @@ export async function tryTutorial(site, deb) {
   assert.deepEqual(pagesOf(fleet), ['<h2>Good morning</h2>', '<h2>Good morning</h2>']);
   page.assertAllTaken();
   say('a changed template is tried on one site and promoted');
+  return variables;
+}
 
+/**
+ * @param {Fleet} fleet
+ * @param {string} variables
+ */
+async function tryReadmeApp(fleet, variables) {
+  const { laptop, server, sites } = fleet;
   const readme = new PageBlocks('README.md');
   await save(laptop, 'kiosk.yaml', readme.take('kiosk.yaml'));
   await laptop.type(`${variables}mkdir site; echo Open >site/index.html\n${readme.take('on your computer')}`);
@@ -50,8 +69,6 @@ export async function tryTutorial(site, deb) {
   assert.deepEqual(pagesOf(fleet), ['<h2>Hi</h2>', '<h2>Kia ora</h2>']);
   await server.type('sudo seedling-ctl unset app-kiosk --on sites --wait');
   say("the README's app runs beside the tutorial's, and its commands for params change the pages");
-  await addHub(fleet);
-  return fleet;
 }
 
 /**
@@ -76,7 +93,7 @@ async function deployFirstApp(fleet, page) {
   const variables = find(new RegExp(next(laptop).replace('SERVERS_FINGERPRINT', '.+')), authorised);
   const joining = page
     .take('on site-1 and site-2')
-    .replace('TOKEN', (await server.type(next(server))).stdout)
+    .replace('TOKEN', find(/^grovetoken\S+/m, await server.type(next(server))))
     .replace('PUBLIC_KEY', find(/^ssh-ed25519 .*/m, keys));
   for (const machine of sites) {
     assert.ok(!existsSync(join(machine.root, 'usr/sbin/nginx')));
@@ -119,8 +136,9 @@ async function addHub({ server, hub, sites }) {
 /**
  * @param {Site} site
  * @param {string} deb
+ * @param {string} [repository] with further packages for the machines
  */
-async function bootFleet(site, deb) {
+export async function bootFleet(site, deb, repository) {
   const bare = makeLayerWithoutNginx(site);
   const [laptop, server, hub, ...sites] = await Promise.all([
     site.boot('laptop', 2, bare, new Router(101)),
@@ -130,6 +148,7 @@ async function bootFleet(site, deb) {
     site.boot('site-2', 12, bare, new Router(112)),
   ]);
   const served = join(hub.root, 'var/www/html');
+  if (repository !== undefined) cpSync(repository, served, { recursive: true });
   writeRepository(served, site.debian);
   for (const machine of site.machines) {
     machine.write('/etc/apt/sources.list', 'deb [trusted=yes] http://packages.example.org/ ./\n');
@@ -195,13 +214,13 @@ export function serves(fleet, first, second = first) {
 
 /** @param {Fleet} fleet */
 function pagesOf({ sites }) {
-  return sites.map(({ router, address }) => router?.fetch(`http://${address}:8080/greeting.html`));
+  return sites.map(({ router, address }) => router?.fetch(`http://${address}:8008/greeting.html`));
 }
 
 /**
  * @param {RegExp} pattern
  * @param {{ readonly output: string }} printed
  */
-function find(pattern, { output }) {
+export function find(pattern, { output }) {
   return pattern.exec(output)?.[0] ?? assert.fail(`${pattern} is not in:\n${output}`);
 }

@@ -83,10 +83,13 @@ export function appAt({ leader, member, type, total }, app, port) {
 }
 
 /** @param {string} comment the first line of a block of the guide */
-export const fromGuide = (comment) => new PageBlocks('docs/web-apps.md').take(comment);
+export const fromGuide = (comment) => forShop(new PageBlocks('docs/web-apps.md').take(comment));
 
 /** @param {string} comment the first line of a block of the reference */
-export const fromReference = (comment) => new PageBlocks('docs/reference/web-apps.md').take(comment);
+export const fromReference = (comment) => forShop(new PageBlocks('docs/reference/web-apps.md').take(comment));
+
+/** The pages call their app `forum`, and these tests call it `shop`. @param {string} block */
+const forShop = (block) => block.replaceAll('forum', 'shop');
 
 /** @param {string} app */
 export const hostOf = (app) => `${app}.site-1.example.org`;

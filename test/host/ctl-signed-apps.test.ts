@@ -58,9 +58,9 @@ describe('apps sign', () => {
   });
 
   it("signs the guide's example of a trial", async () => {
-    write('shop.yaml', new PageBlocks('docs/operating/fleet.md').take('shop.yaml'));
-    expect(await ctl(['apps', 'sign', at('shop.yaml'), '--key', key.file])).toMatchObject({ exitCode: 0 });
-    expect(read('shop.yaml.signed')).toContain('/usr/local/bin/shop-deploy');
+    write('menu.yaml', new PageBlocks('docs/operating/fleet.md').take('menu.yaml'));
+    expect(await ctl(['apps', 'sign', at('menu.yaml'), '--key', key.file])).toMatchObject({ exitCode: 0 });
+    expect(read('menu.yaml.signed')).toContain('/usr/local/bin/menu-deploy');
   });
 
   // i[verify signing.effect]

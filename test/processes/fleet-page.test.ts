@@ -28,9 +28,9 @@ beforeAll(async () => {
   writeFileSync(join(work, '3.key'), 'the key of clinic-3');
   const script = (name: string, line: string) =>
     writeFileSync(join(work, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
-  script('shop-deploy', 'echo "$PARAM_RELEASE" >> "$SEEDLING_DATA_DIR/deployed"');
-  script('shop-health', '[ "$PARAM_RELEASE" != broken ]');
-  writeFileSync(join(work, 'shop.yaml'), app.replace('user: root\n', '').replaceAll('/usr/local/bin', work));
+  script('menu-deploy', 'echo "$PARAM_RELEASE" >> "$SEEDLING_DATA_DIR/deployed"');
+  script('menu-health', '[ "$PARAM_RELEASE" != broken ]');
+  writeFileSync(join(work, 'menu.yaml'), app.replace('user: root\n', '').replaceAll('/usr/local/bin', work));
   writeFileSync(join(work, 'job.sh'), job);
   [leader, ...clinics] = await Promise.all([
     place.start('head-office'),
@@ -43,7 +43,7 @@ beforeAll(async () => {
       invite: string;
     };
     await clinic.ask('grove', 'join', invite);
-    await clinic.ask('apps', 'apply', join(work, 'shop.yaml'));
+    await clinic.ask('apps', 'apply', join(work, 'menu.yaml'));
   }
   await appsReported(leader, ...clinics);
   await leader.ask('rollout', '--wait', '--all');

@@ -84,7 +84,7 @@ async function addClinic(how: 'invited' | 'enrolled'): Promise<void> {
     const answer = await leader.ask('grove', 'invite', clinic.fingerprint, label, '--group', 'north');
     await clinic.ask('grove', 'join', (answer as { invite: string }).invite);
   }
-  await clinic.ask('apps', 'apply', join(work, 'shop.yaml'));
+  await clinic.ask('apps', 'apply', join(work, 'menu.yaml'));
   const running = expect.objectContaining({
     fingerprint: clinic.fingerprint,
     apps: { followed: 1, waiting: 0, failing: 0 },
@@ -104,11 +104,11 @@ describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
     symlinkSync(ctlProgram, join(work, 'seedling-ctl'));
     const script = (name: string, line: string) =>
       writeFileSync(join(work, name), `#!/bin/sh\n${line}\n`, { mode: 0o755 });
-    script('shop-deploy', 'echo "$PARAM_RELEASE" >> "$SEEDLING_DATA_DIR/deployed"');
-    script('shop-health', '[ "$PARAM_RELEASE" != broken ]');
+    script('menu-deploy', 'echo "$PARAM_RELEASE" >> "$SEEDLING_DATA_DIR/deployed"');
+    script('menu-health', '[ "$PARAM_RELEASE" != broken ]');
     writeFileSync(
-      join(work, 'shop.yaml'),
-      blockWith('app: shop')
+      join(work, 'menu.yaml'),
+      blockWith('app: menu')
         .replace('user: root\n', '')
         .replaceAll('/usr/local/bin', work)
         .replace('within: 2m', 'within: 3s'),
