@@ -34,7 +34,7 @@ it('has the buttons of the key’s present role, and opens the statecharts on th
   await change.waitFor({ state: 'detached' });
 
   await page.getByRole('link', { name: 'Statecharts', exact: true }).click();
-  await page.locator('.event', { hasText: 'request to supervisor' }).waitFor();
+  await page.locator('.event', { hasText: 'request to supervisor' }).last().waitFor();
   await page.getByRole('link', { name: 'Chart', exact: true }).click();
   await page.locator('[data-state="member.leading"].active').waitFor();
 });
