@@ -141,7 +141,7 @@ function handOver(
 /** Both members would have rank 0. Each would lead by itself, and the smaller fingerprint would win whenever the two met. */
 function refuseSecondHandOver(current: Payload, { leader_fp, recovery }: Standby): Refused {
   const label = labelOf(current, leader_fp);
-  const withdraw = run(step('grove standby remove', label));
+  const withdraw = run(step('grove standby remove', { fingerprint: leader_fp, label }));
   const effect =
     recovery === undefined
       ? `That undoes whatever ${label} has published since`

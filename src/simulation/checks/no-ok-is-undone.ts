@@ -78,7 +78,7 @@ function overrulesLeaders(next: Payload, before: Payload): boolean {
   return (next.issue ?? 1) > (before.issue ?? 1) && next.recovery_key === before.recovery_key;
 }
 
-/** The next leader may go on from the first hand-over. The repeated one then has its effect all the same. */
+/** A repeated hand-over loses nothing when the next leader builds on the first hand-over's version: that member leads in both cases. */
 function repeatsHandOver({ payload, parent }: Published): boolean {
   const grantees = ({ standby = [] }: Payload) => standby.map(({ leader_fp }) => leader_fp).join();
   return (

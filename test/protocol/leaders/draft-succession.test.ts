@@ -170,6 +170,10 @@ describe('a hand-over', () => {
     expect(refusal(repeated, toSecond, founder)).toMatch(
       /`standby remove .*undoes whatever .* has published/,
     );
+    const members = repeated.members.map((member) => ({ ...member, label: `site ${member.fp.slice(0, 4)}` }));
+    expect(refusal({ ...repeated, members }, toSecond, founder)).toContain(
+      `standby remove "site ${third.fingerprint.slice(0, 4)}"`,
+    );
     const withdrawn = publish(repeated, { kind: 'standby', add: false, fp: third.fingerprint }, founder);
     const taken = publish(publish(withdrawn, toSecond, founder), takeOver, second);
     expect(isNewer(taken, publish(repeated, takeOver, third))).toBe(true);
