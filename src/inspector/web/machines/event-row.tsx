@@ -36,7 +36,8 @@ export function EventRow({ row, lines, columns, isPicked }: EventRowProps) {
   const to = [row, ...row.copies].map((one) => nameOfLine(lines.get(one.to))).join(', ');
   // The entry under the pointer when it was pressed. New events may move the rows before the release.
   const pressed = useRef<number | null>(null);
-  const words = row.kind === 'event' ? `${from} to ${to}: ${row.label}` : `${to} ${row.label}`;
+  const route = row.kind === 'event' ? `${from} to ${to}:` : to;
+  const words = row.kind === 'lost' ? row.label : `${route} ${row.label}`;
   return (
     <li class={`event ${row.kind} of-${row.subject} ${isPicked ? 'picked' : ''}`}>
       <button
