@@ -8,9 +8,8 @@ import { SeededRandom } from '../../../src/simulation/world/seeded-random.ts';
 import { appOf, create, paramOf } from '../../actors/apps/app-fixture.ts';
 import { TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { isLongRun } from '../../long-run.ts';
-import { graceMs, type Sight, ToldModel } from './told-model.ts';
+import { graceMs, type Sight, stepMs, ToldModel } from './told-model.ts';
 
-const stepMs = 5_000;
 /** After an outage of the receiver, the next try may take this long. */
 const retryMsMax = 330_000;
 const [office, hub] = [1, 2];
@@ -103,7 +102,7 @@ class History {
     for (const number of members)
       for (const thing of things) {
         const model = this.#modelOf(number, thing);
-        model.pass(this.#sightsOf(number, thing, linked), this.nowMs, stepMs);
+        model.pass(this.#sightsOf(number, thing, linked), this.nowMs);
         const missed = this.nowMs - this.#receiverDownMs > retryMsMax && model.missed(this.nowMs);
         if (missed) this.mistakes.push(`${missed}: node-${number} ${thing}`);
       }
@@ -134,7 +133,7 @@ class History {
   /** `apply` runs at the beginning and at the end. */
   async #trouble(name: string, seconds: number, apply: (lasts: boolean) => unknown): Promise<void> {
     if (this.#troubles.has(name)) return;
-    this.#note(`${name} for ${seconds} s`);
+    this.#note(`${name} for ${Math.round(seconds)} s`);
     this.#troubles.add(name);
     await apply(true);
     const run = () => {

@@ -10,6 +10,7 @@
 export type Sight = 'broken' | 'well' | 'unknown';
 
 export const graceMs = 300_000;
+export const stepMs = 5_000;
 /** Health checks, a report's way to the leader and the next look take no longer together. */
 const delayMsMax = 130_000;
 /** Two looks, and one step of the test. */
@@ -22,8 +23,8 @@ export class ToldModel {
   /** When each sight was last possible. */
   readonly #possibleMs = new Map<Sight, number>();
 
-  /** `sights`: what a leader without any delay could see now. */
-  pass(sights: readonly Sight[], nowMs: number, stepMs: number): void {
+  /** Counts one step. `sights`: what a leader without any delay could see now. */
+  pass(sights: readonly Sight[], nowMs: number): void {
     for (const sight of sights) this.#possibleMs.set(sight, nowMs);
     const maySee = (sight: Sight) => nowMs - (this.#possibleMs.get(sight) ?? -delayMsMax) < delayMsMax;
     const [news, known] = this.#isTold ? (['well', 'broken'] as const) : (['broken', 'well'] as const);
@@ -45,7 +46,8 @@ export class ToldModel {
   hear(sight: 'broken' | 'well'): string | null {
     const what = sight === 'broken' ? 'alarm' : 'all-clear';
     if (this.#isTold === (sight === 'broken')) return `repeated ${what}`;
-    const isEarly = this.#highestMs < graceMs;
+    // A message arrives within a step, which has not been counted yet.
+    const isEarly = this.#highestMs + stepMs < graceMs;
     this.#isTold = !this.#isTold;
     this.restart();
     return isEarly ? `false ${what}` : null;
