@@ -1,8 +1,8 @@
-/** Preloaded into a daemon: each SIGWINCH lets ten seconds pass on both of its clocks, which is too little to look like a sleep of the machine. */
+/** Preloaded into a daemon: each SIGWINCH lets six minutes pass on both of its clocks. */
 let aheadMs = 0;
 const [monotonic, wall] = [performance.now.bind(performance), Date.now];
 performance.now = () => monotonic() + aheadMs;
 Date.now = () => wall() + aheadMs;
 process.on('SIGWINCH', () => {
-  aheadMs += 10_000;
+  aheadMs += 360_000;
 });
