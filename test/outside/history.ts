@@ -87,4 +87,5 @@ export interface Term {
   readonly issue?: number;
   readonly rank?: number;
   readonly recovery?: number;
+  readonly after?: { readonly seq: number };
 }

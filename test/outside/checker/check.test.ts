@@ -283,6 +283,25 @@ describe('the checker', () => {
     expect(judged(tell)).toMatchObject({ breaches: [], exceptions: expect.arrayContaining([kind]) });
   });
 
+  it.each([
+    ['had', [2], ['an undone change is not named']],
+    ['never had', [], []],
+  ] as const)(
+    'judges an unnamed loss before a recovery by a leader that %s its number',
+    (_had, readers, found) => {
+      const { breaches: kinds } = judged((story) => {
+        story.lead(1, 1);
+        story.write(1);
+        story.publish(0);
+        story.spread(story.publish(0), ...readers);
+        story.spread(story.publish(0), 2);
+        story.recover(2);
+        story.end(2);
+      });
+      expect(kinds).toEqual(found);
+    },
+  );
+
   it('excuses only what docs/guarantees.md states', () => {
     const page = readFileSync(new URL('../../../docs/guarantees.md', import.meta.url), 'utf8');
     expect(Object.values(exceptionTable).filter((words) => !page.includes(words))).toEqual([]);

@@ -111,12 +111,8 @@ function* judgeNaming(run: Observed, losses: readonly Loss[]): Iterable<Finding>
     if (held.some(({ cause, to, node }) => cause === 'recovery' && run.nodeOf(to.leader) === node)) continue;
     const witness = held.findLast(({ node, atMs }) => run.lists(final, node) && !run.wasRestored(node, atMs));
     if (witness === undefined || verdict?.undone.includes(change)) continue;
-    const { from, to } = witness;
-    // A restored leader published over the change, and the present leader never had its own version with that number.
-    const cannotBeNamed =
-      from.term === to.term && (final.leader !== to.leader || run.wasRestored(leader, to.atMs));
     const detail = describe(run, { ...witness, changes: [change] });
-    yield cannotBeNamed
+    yield cannotBeNamed(run, witness)
       ? stated('a loss that cannot be named', witness, detail)
       : breach('an undone change is not named', witness, detail);
   }
@@ -126,6 +122,19 @@ function* judgeNaming(run: Observed, losses: readonly Loss[]): Iterable<Finding>
     yield run.versions.some((version) => !version.marks.has(mark) && !buildsOn(final, version))
       ? stated('too many changes are named', verdict, mark)
       : breach('a change in force is named as undone', verdict, mark);
+}
+
+/** The terms do not show this loss, and the present leader may never have had its own version with that number. */
+function cannotBeNamed(run: Observed, { from, to }: Step): boolean {
+  const { final } = run;
+  const leader = run.nodeOf(final.leader);
+  // A restored leader published over the change.
+  if (from.term === to.term) return final.leader !== to.leader || run.wasRestored(leader, to.atMs);
+  // A recovery drops the earlier terms. The member may have held a later version than it was seen to read.
+  const isAcrossRecovery = final.order[firstDifference(final.order, from.order)]?.name === 'recovery';
+  const had = new Set(run.reads.filter(({ node }) => node === leader).map(({ version }) => version.seq));
+  const numbers = Array.from({ length: final.recoveredFrom - from.seq }, (_, index) => from.seq + index);
+  return isAcrossRecovery && numbers.some((seq) => !had.has(seq));
 }
 
 export function buildsOn(later: Version, earlier: Version): boolean {

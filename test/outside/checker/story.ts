@@ -76,7 +76,11 @@ export class Story {
 
   recover(node: Node): Signed {
     this.ask(node, { method: 'take-over' });
-    const recovery: Term = { leader_key: keys[node].publicKey, recovery: 0 };
+    const recovery: Term = {
+      leader_key: keys[node].publicKey,
+      recovery: 0,
+      after: { seq: this.held(node).payload.seq },
+    };
     return this.publish(node, { terms: [recovery] });
   }
 

@@ -8,6 +8,8 @@ export interface Version {
   readonly leader: string;
   /** The entry of its leader in the chain. */
   readonly grant: Term;
+  /** The number that its recovery went on from, or 0. */
+  readonly recoveredFrom: number;
   readonly order: Order;
   /** Equal for two versions that only number and hash can tell apart. */
   readonly term: string;
@@ -40,6 +42,7 @@ export function versionOf(signed: Signed, firstRead: Pick<Version, 'atMs' | 'nod
     seq,
     leader: leader_fp,
     grant,
+    recoveredFrom: terms?.[0]?.after?.seq ?? 0,
     order,
     term: JSON.stringify(order.slice(0, -2)),
     isSigned:
