@@ -185,9 +185,13 @@ export class Faults {
         node.record({ kind: 'restored' });
         await node.start();
         if (company === 'all') return;
-        // A leader without a link waits 30 seconds for its members.
-        await this.last(chance.milliseconds(stale.length > 0 ? 10 : 35, 55));
-        if (stale.length === 0) node.record({ kind: 'restored-alone', beganMs });
+        if (stale.length > 0) {
+          await this.last(chance.milliseconds(10, 55));
+          return;
+        }
+        // A lone leader answers after 30 seconds, so this cut outlasts the run if need be.
+        await sleep(chance.milliseconds(35, 45));
+        node.record({ kind: 'restored-alone', beganMs });
       };
       await this.cut(company === 'all' ? [] : this.around([node, ...stale]), comeBack());
     });
