@@ -79,7 +79,7 @@ describe('taking over', () => {
     const shown = ['(2 lines', 'payload --seq VERSION', 'second line'].map((text) => stdout.includes(text));
     expect(shown).toEqual([terminal, terminal, !terminal]);
     const [, seq = ''] = /from version (\d+)\n/.exec(stdout) ?? [];
-    expect((await run('payload', '--seq', seq)).stdout).toContain('second line');
+    expect((await run('grove', 'payload', '--seq', seq)).stdout).toContain('second line');
   });
 });
 

@@ -140,7 +140,7 @@ function showUnreviewed(output: CommandContext['output'], { unreviewed = [] }: P
   );
   const { terminal } = output.style;
   for (const version of unreviewed) showVersion(output, version, terminal ? briefChange : valueChange);
-  if (terminal) output.line('to see a version in full: seedling-ctl payload --seq VERSION');
+  if (terminal) output.line('to see a version in full: seedling-ctl grove payload --seq VERSION');
 }
 
 async function foundAgain(
