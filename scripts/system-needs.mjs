@@ -33,6 +33,7 @@ const needs = [
   { name: 'git', packages: 'git' },
   { name: 'curl', packages: 'curl' },
   { name: 'ip', packages: 'iproute2' },
+  { name: 'bindfs', packages: 'bindfs' },
   { name: 'nft', packages: 'nftables' },
   { name: 'unshare', packages: 'util-linux' },
   { name: 'mount', packages: 'mount' },

@@ -19,6 +19,7 @@ import type { KeptFiles } from './kept-files.ts';
 import { ownUnits, restartsOneOf } from './own-restart.ts';
 import { compareFile, draftFile, FileRenderer, stageFile } from './render-file.ts';
 import { ownFiles, readFile, type TargetFiles } from './replace-file.ts';
+import { shareOf } from './shares.ts';
 import { signalProcess } from './signal-process.ts';
 import { runSystemProgram } from './system-program.ts';
 import { activeUnitsDirectory, showCommand, unitInvocation, unitStanding } from './unit-standing.ts';
@@ -84,7 +85,8 @@ export function createAppActions({
 
 function placeOf(target: string): string {
   try {
-    return join(realpathSync.native(dirname(target)), basename(target));
+    const directory = dirname(target);
+    return join(shareOf(directory)?.path ?? realpathSync.native(directory), basename(target));
   } catch {
     // The directory does not exist yet, so that no link can be followed.
     return normalize(target);

@@ -1,21 +1,23 @@
 /** Flushes the local file systems. A bare `sync` would also wait for a share whose server is gone, or for a FUSE program that hangs. */
-import { existsSync, readFileSync } from 'node:fs';
+import { mountTable } from '../files/index.ts';
 import type { ActionOutcome, FlushRequest, HookEnd, HookRunner } from '../ports/index.ts';
 import { runSystemProgram } from './system-program.ts';
 
-const mountTable = '/proc/self/mountinfo';
 const fileSystemsMax = 256;
 const diskType =
   /^(ext[234]|xfs|btrfs|bcachefs|zfs|f2fs|ubifs|jffs2|jfs|nilfs2|reiserfs|vfat|exfat|msdos|ntfs3)$/;
 /** File systems that need no flush, and in which a path lookup cannot hang. */
 const passableType = /^(tmpfs|ramfs|devtmpfs|autofs|overlay|squashfs|erofs)$/;
 const networkDevice = /^\/dev\/(nbd|rbd)/;
+/** Nothing runs without the root directory, and the kernel itself answers for the others. */
+const systemPoint = /^\/$|^\/(proc|sys|dev)(\/|$)/;
 
 interface Mount {
   readonly device: string;
   readonly path: string;
   readonly isWritableDisk: boolean;
   readonly mayHang: boolean;
+  readonly type: string;
 }
 
 // i[impl app.flushed]
@@ -24,7 +26,7 @@ export function flushDisks(
   runner: HookRunner,
   request: FlushRequest,
   done: (outcome: ActionOutcome<null>) => void,
-  paths = localMountPoints(existsSync(mountTable) ? readFileSync(mountTable, 'utf8') : ''),
+  paths = localMountPoints(mountTable()),
 ): () => void {
   const sync = (some: readonly string[], next: (end: ActionOutcome<HookEnd>) => void) =>
     runSystemProgram(runner, { ...request, name: 'sync', command: ['sync', '-f', ...some] }, next);
@@ -39,13 +41,7 @@ export function flushDisks(
 
 /** The root directory, and one path on each other writable local disk. `table` has the format of `mountinfo` in proc(5). */
 export function localMountPoints(table: string): readonly string[] {
-  // A later mount hides an earlier one on the same path.
-  const visible = new Map(
-    table
-      .split('\n')
-      .flatMap(readMount)
-      .map((mount) => [mount.path, mount]),
-  );
+  const visible = visibleMounts(table);
   const mounts = [...visible.values()].sort((left, right) => left.path.length - right.path.length);
   const remote = mounts.filter(({ mayHang, path }) => mayHang && path !== '/');
   const paths = new Map([[visible.get('/')?.device, '/']]);
@@ -53,6 +49,24 @@ export function localMountPoints(table: string): readonly string[] {
     if (isWritableDisk && !paths.has(device) && !remote.some((above) => path.startsWith(`${above.path}/`)))
       paths.set(device, path);
   return [...paths.values()].slice(0, fileSystemsMax);
+}
+
+/** The mounts that may wait for a server. A look into an automount that is not mounted yet makes it dial one. */
+export function sharePoints(table: string): ReadonlySet<string> {
+  const waiting = [...visibleMounts(table).values()].filter(
+    ({ mayHang, type }) => mayHang || type === 'autofs',
+  );
+  return new Set(waiting.map(({ path }) => path).filter((path) => !systemPoint.test(path)));
+}
+
+/** A later mount hides an earlier one on the same path. */
+function visibleMounts(table: string): ReadonlyMap<string, Mount> {
+  return new Map(
+    table
+      .split('\n')
+      .flatMap(readMount)
+      .map((mount) => [mount.path, mount]),
+  );
 }
 
 function readMount(line: string): Mount[] {
@@ -64,5 +78,5 @@ function readMount(line: string): Mount[] {
   const isDisk = diskType.test(type) && !networkDevice.test(source);
   // The options of the mount itself do not count: systemd's sandbox shows a writable disk as read-only.
   const isWritableDisk = isDisk && options.startsWith('rw');
-  return [{ device, path, isWritableDisk, mayHang: !isDisk && !passableType.test(type) }];
+  return [{ device, path, type, isWritableDisk, mayHang: !isDisk && !passableType.test(type) }];
 }

@@ -48,6 +48,7 @@ export { ownFiles, type TargetFiles, type WantedFile } from './replace-file.ts';
 export { type ResolvedApp, resolveApp } from './resolve-app.ts';
 export { helperNames } from './rules/index.ts';
 export { isSealedWith, openSecretBox, readSecretKey, secretKeyFileName } from './secret-box.ts';
+export { askShare, sharesOf } from './shares.ts';
 export {
   checkAppValue,
   isUnchangedSince,

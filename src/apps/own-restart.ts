@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readBytesUpTo } from '../files/index.ts';
+import { shareOf } from './shares.ts';
 
 /** The name of the unit in Grove's package and documentation. */
 const usualUnit = 'seedlingd';
@@ -28,6 +29,8 @@ function scriptsOf([program = '', ...words]: readonly string[], path: string): r
         .filter(Boolean)
         .map((directory) => join(directory, program));
   return [...found, ...words.filter((word) => word.startsWith('/'))].flatMap((file) => {
+    // The word may be a target.
+    if (shareOf(file) !== null) return [];
     try {
       const text = Buffer.from(readBytesUpTo(file, scriptBytesMax)).toString('latin1');
       return text.startsWith('#!') ? [text.replace(/^\s*#.*$/gm, '')] : [];

@@ -1,6 +1,7 @@
 /** Renders a config file from a template and an app's values, and writes it or compares it with the existing one. */
 
 import { isUtf8 } from 'node:buffer';
+import { randomUUID } from 'node:crypto';
 import { constants } from 'node:fs';
 import { mkdir, open, realpath, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -17,6 +18,7 @@ import type {
 import { sourceAdvice } from '../protocol/index.ts';
 import { type DecodedText, decodeText } from '../text/index.ts';
 import { type Failed, failed, failedFile } from './action-failure.ts';
+import { modeInSeal } from './changes/index.ts';
 import { hasOwner, ownerOf } from './file-owner.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { type HeldFile, ownFiles, type TargetFiles } from './replace-file.ts';
@@ -108,7 +110,10 @@ export async function draftFile(request: RenderRequest, files = ownFiles): Promi
     const held = await files.read(target);
     if (held !== null && 'ok' in held) return held;
     const { bytes, owner } = made;
-    const mode = modeOf(made, held?.mode ?? (made.holdsSecret ? modeOfNewSecret : modeOfNew));
+    const mode =
+      held === null
+        ? modeOf(made, made.holdsSecret ? modeOfNewSecret : modeOfNew)
+        : await possibleMode(request, made, held, files);
     // An undo gives the file back to its earlier owner.
     const earlier = held === null || hasOwner(held, owner) ? {} : { uid: held.uid, gid: held.gid };
     const result = {
@@ -174,7 +179,7 @@ export async function compareFile(
         ok: true,
         result: { state: 'differs', how: 'is missing', byOthers: true, ...texts, file },
       };
-    const how = differenceOf(held, made);
+    const how = differenceOf(held, made, await possibleMode(request, made, held, files));
     if (how === null) return { ok: true, result: { state: 'same', file } };
     const byOthers = held.seal !== known?.seal;
     return {
@@ -211,10 +216,35 @@ function modeOf({ mode, owner }: Made, otherwise: number): number {
   return mode ?? (owner.gid === undefined ? otherwise : otherwise | groupReads);
 }
 
-/** How the file differs from the rendered one, as words to follow its name in a message; null when they match. */
-function differenceOf(held: HeldFile, made: Made): string | null {
-  if (!held.bytes.equals(made.bytes)) return 'has another content';
+// i[impl app.mode-not-kept]
+/**
+ * The wanted mode, or the file's present one if a write could not change that, as on FAT.
+ * Each such write would run the app's commands again, and one of those may be a reboot.
+ */
+async function possibleMode(
+  { render, known }: RenderRequest,
+  made: Made,
+  held: HeldFile,
+  files: TargetFiles,
+): Promise<number> {
   const mode = modeOf(made, held.mode);
+  const hasDrifted = known !== null && modeInSeal(known.seal) !== held.mode;
+  if (mode === held.mode || hasDrifted || !held.bytes.equals(made.bytes)) return mode;
+  // An empty file beside the target shows what a write would do.
+  const path = join(dirname(render.target), `.grove-${randomUUID()}.new`);
+  const probe = { path, knownSeal: null, keep: async () => '' };
+  const written = await files.replace({ ...probe, bytes: Buffer.alloc(0), mode, modeWhenNew: mode });
+  await files.remove(probe);
+  // Where no file can be made, the last write of this definition shows it.
+  const stays = written.ok
+    ? modeInSeal(written.result.seal) === held.mode
+    : known?.madeFrom === made.madeFrom;
+  return stays ? held.mode : mode;
+}
+
+/** How the file differs from the rendered one, as words to follow its name in a message; null when they match. */
+function differenceOf(held: HeldFile, made: Made, mode: number): string | null {
+  if (!held.bytes.equals(made.bytes)) return 'has another content';
   if (mode !== held.mode) return `has mode ${octal(held.mode)} instead of ${octal(mode)}`;
   return hasOwner(held, made.owner) ? null : 'has another owner or group';
 }

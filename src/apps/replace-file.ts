@@ -125,7 +125,7 @@ export async function removeFile({
   }
 }
 
-/** Identifies a version of a file without reading it: every write, chmod, chown and rename changes the seal. */
+/** Identifies a version of a file without reading it: every write, chmod, chown and rename changes the seal. `modeInSeal` reads its fifth part. */
 export function sealOf({ ino, size, mtimeNs, ctimeNs, mode, uid, gid }: BigIntStats): string {
   return [ino, size, mtimeNs, ctimeNs, mode, uid, gid].join(' ');
 }

@@ -3,7 +3,8 @@
  * directory is replaced, so callers also compare the files at intervals.
  */
 import { type FSWatcher, watch } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
+import { shareOf } from './shares.ts';
 
 /** The system allows a user a few thousand, for all programs together. */
 const directoriesMax = 256;
@@ -15,6 +16,8 @@ export function watchFiles(paths: readonly string[], changed: (path: string) => 
     directories.set(dirname(path), names.add(basename(path)));
   }
   const watchers = [...directories].slice(0, directoriesMax).flatMap(([directory, names]): FSWatcher[] => {
+    // `watch` looks the directory up synchronously.
+    if (shareOf(resolve(directory)) !== null) return [];
     try {
       const watcher = watch(directory, { persistent: false }, (_event, name) => {
         if (name !== null && names.has(name)) changed(`${directory === '/' ? '' : directory}/${name}`);

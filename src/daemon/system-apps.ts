@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { appSignersPath, definitionToJson } from '../apps/index.ts';
+import { appSignersPath, askShare, definitionToJson, sharesOf } from '../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
 import {
   createHelperClient,
@@ -19,12 +19,13 @@ import {
   type Perform,
   performOn,
   portOf,
+  refuseCall,
   requestOf,
   SignedApps,
   UserChanges,
 } from '../helper/index.ts';
 import { type AppsControl, type NodeControl, packageRoot } from '../operator/index.ts';
-import type { AppChanges, DefinitionVerifier, HelperState, Offer } from '../ports/index.ts';
+import type { AppChanges, DefinitionVerifier, HelperState, Offer, RunningTask } from '../ports/index.ts';
 import type { Refusal } from '../protocol/types.ts';
 import { createDefinitionVerifier } from './definition-verifier.ts';
 import { DpkgWatch } from './dpkg-watch.ts';
@@ -85,7 +86,7 @@ export class SystemApps {
       node: fingerprint,
       environment: process.env,
     });
-    const plain: Perform = this.#isSandboxed ? inSandbox(own) : own;
+    const plain = afterShares(this.#isSandboxed ? inSandbox(own) : own);
     this.#signed = new SignedApps({
       directory: join(dataDir ?? this.#usersDirectory, 'signed-apps'),
       environment: process.env,
@@ -97,7 +98,7 @@ export class SystemApps {
       this.#helper?.offer ?? this.#offerHere,
       appSignersPath(process.env),
     );
-    const system = this.#helper?.perform ?? this.#performHere;
+    const system = this.#helper?.perform ?? afterShares(this.#performHere);
     this.changes = portOf((call, hear) =>
       (call.request.definition.user === undefined ? plain : system)(call, hear),
     );
@@ -154,7 +155,7 @@ export class SystemApps {
     const wanted = 'definition' in ask ? ask.definition : null;
     if (wanted?.user === undefined && userOf(apps, app) === undefined) return null;
     if (this.#helper !== null) return this.#helper.installed().then((found) => mismatch(found, app, wanted));
-    const occasion = { is: 'other', noted: this.#owners.of(app) } as const;
+    const occasion = { is: 'advance', noted: this.#owners.of(app) } as const;
     const judged = wanted?.user === undefined ? null : judgeSystemApp(wanted, process.env, occasion);
     return typeof judged === 'string'
       ? { code: 'requirements_invalid', message: judged, details: { app } }
@@ -172,6 +173,31 @@ export class SystemApps {
       reason: { code: 'requirements_invalid', message, details: { app, directory } },
     } as const;
   }
+}
+
+// i[impl app.share]
+/** For the calls that this process carries out: one begins when the app's shares have answered, and is refused when one does not. */
+function afterShares(perform: Perform): Perform {
+  return (call, hear) => {
+    // Forgetting an app touches none of its paths.
+    const shares = call.method === 'forget' ? [] : sharesOf(call.request.definition);
+    if (shares.length === 0) return perform(call, hear);
+    let task: RunningTask | undefined;
+    let isWaiting = true;
+    const begin = (refusal?: string) => {
+      if (!isWaiting) return;
+      isWaiting = false;
+      task = refusal === undefined ? perform(call, hear) : refuseCall(hear, refusal);
+    };
+    void Promise.all(shares.map(askShare)).then((reasons) => begin(reasons.find((one) => one !== null)));
+    return {
+      stop: () => (isWaiting ? begin('it was stopped') : task?.stop()),
+      cancel: () => {
+        isWaiting = false;
+        task?.cancel();
+      },
+    };
+  };
 }
 
 function userOf(apps: AppsControl, app: string): string | undefined {

@@ -21,11 +21,12 @@ export function isGroupVolume(directory: Stats): boolean {
 }
 
 // t[impl identity.group-volume]
-/** Takes the group's access to this user's private files and directories back. A key that everybody can read stays so, and is refused. */
-export function closeToGroup(dataDir: string): void {
+/** Takes the group's access to the node's private files and directories back. A key that everybody can read stays so, and is refused. */
+export function closeToGroup(dataDir: string, isOwnName: (name: string) => boolean): void {
   unlessInaccessible(() => {
     if (!isGroupVolume(statSync(dataDir))) return;
-    for (const name of readdirSync(dataDir)) unlessInaccessible(() => closeEntry(join(dataDir, name)));
+    for (const name of readdirSync(dataDir).filter(isOwnName))
+      unlessInaccessible(() => closeEntry(join(dataDir, name)));
   });
 }
 

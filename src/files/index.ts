@@ -27,7 +27,7 @@ export {
   withSafePath,
 } from './root-access.ts';
 export { isScratchName, makeScratchDirectory, removedAfter } from './scratch.ts';
-export { ownHostname, ownInterfaces, residentBytes, uptimeSeconds } from './system-facts.ts';
+export { mountTable, ownHostname, ownInterfaces, residentBytes, uptimeSeconds } from './system-facts.ts';
 export {
   type Account,
   findAccount,

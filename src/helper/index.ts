@@ -1,7 +1,16 @@
 /** Verifies system apps and signed apps, and runs them as root. The node calls this helper, unless it is root itself. */
 
 export { addAppSigners } from './add-signers.ts';
-export { type Answer, type Call, type Hear, type Perform, performOn, portOf, problemOf } from './calls.ts';
+export {
+  type Answer,
+  type Call,
+  type Hear,
+  type Perform,
+  performOn,
+  portOf,
+  problemOf,
+  refuseCall,
+} from './calls.ts';
 export { Helper, helperDirectoryDefault } from './helper.ts';
 export { createHelperClient, type HelperClient, helperAnswers } from './helper-client.ts';
 export {

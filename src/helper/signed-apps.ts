@@ -221,7 +221,7 @@ export class SignedApps {
   ): Offered {
     const { owners, environment } = this.#options;
     this.#noteHeldOwners(app, held);
-    const account = judgeSystemApp(definition, environment, { is: 'other', noted: owners?.of(app) ?? [] });
+    const account = judgeSystemApp(definition, environment, { is: 'advance', noted: owners?.of(app) ?? [] });
     if (typeof account === 'string') return refuse('app-refused', `cannot run: ${account}`);
     const record = this.#read(app);
     if (local !== null) {

@@ -5,7 +5,7 @@
 
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
-import { pathsOfCommand, withoutLinks } from '../apps/index.ts';
+import { pathsOfCommand, sharesOf, withoutLinks } from '../apps/index.ts';
 import type { AppDefinition, AppRender } from '../apps/rules/app-types.ts';
 import {
   chownPrepare,
@@ -29,8 +29,9 @@ export interface Occasion {
   /**
    * `new`: a definition that is not confirmed here is about to place files, so noted owners are not trusted. `back`: a good state is restored as far as
    * possible, so the paths of its commands are checked only when they start. `other`: no file is placed.
+   * `advance`: as `other`, before the definition is accepted. Each task is judged again.
    */
-  readonly is: 'new' | 'back' | 'other';
+  readonly is: 'new' | 'back' | 'other' | 'advance';
   readonly noted: readonly NotedOwner[];
 }
 
@@ -42,6 +43,8 @@ export function untrustedPart(
   searched?: string,
   occasion: Occasion = { is: 'other', noted: [] },
 ): string | null {
+  // i[impl app.share]
+  if (occasion.is === 'advance' && sharesOf(definition).length > 0) return null;
   const users = [...ownUsers(), account.uid];
   forgetAccounts();
   const problems = [

@@ -13,6 +13,8 @@ export const dialableAddressesMax = 16;
 
 /** Some 400 routes. A router may have a million, and then needs `--advertise`. */
 const routeTableBytesMax = 65_536;
+/** `IFA_F_TEMPORARY` of Linux. */
+const temporaryFlag = 0x01;
 /** The interfaces that Docker, Podman, libvirt, LXC and Kubernetes make for their guests. */
 const guestInterface = /^(?:docker|br-[0-9a-f]{12}|podman|virbr|lx[cd]br|incusbr|cni|flannel|veth)/;
 
@@ -43,13 +45,28 @@ export function dialableAddresses(
 /** The machine's addresses that a wildcard socket of this family serves; `::` serves IPv4 as well. */
 function ownAddresses(family: 4 | 6, port: number): readonly string[] {
   const found: string[] = [];
+  const hidden = temporaryAddresses();
   for (const entry of uplinksFirst()) {
     if (entry.internal || (family === 4 && entry.family !== 'IPv4')) continue;
     const text = formatAddress({ family: entry.family === 'IPv4' ? 4 : 6, ip: entry.address, port });
     const address = parseAddress(text);
-    if (address?.kind === 'unicast') found.push(formatAddress(address));
+    if (address?.kind === 'unicast' && !hidden.includes(address.ip)) found.push(formatAddress(address));
   }
   return found;
+}
+
+/**
+ * IPv6 privacy addresses end within days, and the system lists them first, so a member that was off would remember no other.
+ * The list is empty on a machine without a lasting IPv6 address.
+ */
+function temporaryAddresses(): readonly string[] {
+  // Address, interface, length of the prefix, the global scope, flags.
+  const rows = [...routeTable('if_inet6').matchAll(/^(\w{32}) \w+ \w+ 00 (\w+) /gm)];
+  const temporary = rows.filter(([, , flags = '']) => Number.parseInt(flags, 16) & temporaryFlag);
+  if (temporary.length === rows.length) return [];
+  return temporary.flatMap(
+    ([, hex = '']) => parseAddress(`[${hex.replace(/.{4}(?!$)/g, '$&:')}]:1`)?.ip ?? [],
+  );
 }
 
 /**

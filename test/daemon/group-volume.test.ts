@@ -1,11 +1,22 @@
 /** A data directory on a volume that Kubernetes opens to a group at each mount (`fsGroup`). */
 import { execSync, spawnSync } from 'node:child_process';
-import { chmodSync, chownSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  watch,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { directoryFindings } from '../../src/cli/doctor/directory-findings.ts';
 import { startNode } from '../../src/daemon/index.ts';
-import { temporaryDirectory } from '../cli/ctl.ts';
+import { isOwnName } from '../../src/daemon/own-files.ts';
+import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 
 const modeOf = (path: string) => statSync(path).mode & 0o7777;
 const inside = (directory: string) => readdirSync(directory).map((name) => join(directory, name));
@@ -31,7 +42,7 @@ async function runOnce(dataDir: string): Promise<string> {
 // t[verify identity.group-volume]
 it('a node closes its private files after each mount, and leaves links and the files of others alone', async () => {
   const [volume, outside] = [newDirectory(), join(newDirectory(), 'file')];
-  const foreign = join(volume, 'of-a-sidecar');
+  const foreign = join(volume, 'seedling.yml.new');
   const fingerprint = await runOnce(volume);
   const closed = inside(volume).filter((path) => (modeOf(path) & 0o077) === 0);
   for (const path of [outside, foreign]) {
@@ -39,13 +50,52 @@ it('a node closes its private files after each mount, and leaves links and the f
     chmodSync(path, 0o660);
   }
   chownSync(foreign, 1, 0);
-  symlinkSync(outside, join(volume, 'link'));
+  symlinkSync(outside, join(volume, 'oi.key.new'));
   for (let mounts = 0; mounts < 2; mounts += 1) {
     mount(volume);
     expect(await runOnce(volume)).toBe(fingerprint);
     expect(closed.filter((path) => (modeOf(path) & 0o077) !== 0)).toEqual([]);
   }
   expect([outside, foreign, volume].map(modeOf)).toEqual([0o660, 0o660, 0o2770]);
+});
+
+// t[verify identity.group-volume]
+it("a start leaves the files of the node's program open to the group", async () => {
+  const volume = newDirectory();
+  mkdirSync(join(volume, 'uploads'));
+  for (const name of ['apps.json', 'local.db', 'files.new.txt', 'replaced-orders.csv'])
+    writeFileSync(join(volume, name), '', { mode: 0o600 });
+  const ofProgram = inside(volume);
+  for (const path of ofProgram) chmodSync(path, 0o700);
+  mount(volume);
+  await runOnce(volume);
+  expect(ofProgram.filter((path) => (modeOf(path) & 0o060) !== 0o060)).toEqual([]);
+});
+
+// t[verify identity.group-volume]
+it('the rule knows each name that a node makes, also for a moment, and each that the reference lists', async () => {
+  const dataDir = newDirectory();
+  const made = new Set<string>();
+  const watcher = watch(dataDir, (_, name) => made.add(String(name)));
+  onTestFinished(() => watcher.close());
+  const backup = join(newDirectory(), 'backup');
+  const run = async (...words: string[]) =>
+    expect(await ctl(['--data-dir', dataDir, ...words])).toMatchObject({ exitCode: 0 });
+  const node = await startNode({ dataDir, inspector: { address: '127.0.0.1:0' } });
+  await run('init');
+  await run('backup', backup);
+  await node.close();
+  await run('restore', backup, '--replace');
+  await runOnce(dataDir);
+  const [, table = ''] =
+    /## The data directory(.*?)\n## /s.exec(readFileSync('docs/reference/node.md', 'utf8')) ?? [];
+  const listed = (table.match(/^\| `.*?\|/gm) ?? []).flatMap((cell) => cell.match(/(?<=[ ]`)[^`/]+/g) ?? []);
+  expect([made.has('restore.new'), listed.includes('ledger')]).toEqual([true, true]);
+  const names = [...made, ...readdirSync(dataDir), ...listed.map((name) => name.replace('…', 'random'))];
+  expect(
+    names.filter((name) => !isOwnName(name)),
+    'add it to src/daemon/own-files.ts',
+  ).toEqual([]);
 });
 
 // t[verify identity.group-volume]

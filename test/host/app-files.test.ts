@@ -2,8 +2,14 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
-import { createAppActions, createHookRunner, KeptFiles, systemCalls } from '../../src/apps/index.ts';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  askShare,
+  createAppActions,
+  createHookRunner,
+  KeptFiles,
+  systemCalls,
+} from '../../src/apps/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import type {
   ActionOutcome,
@@ -13,6 +19,7 @@ import type {
   RenderResult,
 } from '../../src/ports/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
+import { bindDirectory, likeFat } from '../support/bindfs.ts';
 
 const mayMount = process.platform === 'linux' && process.getuid?.() === 0;
 
@@ -199,4 +206,43 @@ describe('a data directory that takes no copy', () => {
     mkdirSync(join(data, 'overwritten'));
     expect(await write(target, 'new\n')).toMatchObject({ ok: true });
   });
+});
+
+// i[verify app.share]
+it.runIf(mayMount)(
+  'a share that is silent for 30 seconds is named at once, until it answers again',
+  async () => {
+    const directory = temporaryDirectory();
+    const point = join(directory, 'share');
+    const server = await bindDirectory(join(directory, 'server'), point);
+    expect(await askShare(point)).toBeNull();
+    server.kill('SIGSTOP');
+    await expect.poll(() => readFileSync(`/proc/${server.pid}/stat`, 'utf8')).toContain(') T ');
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    const asked = askShare(point);
+    vi.advanceTimersByTime(30_000).useRealTimers();
+    for (const answer of [asked, askShare(point)]) expect(await answer).toContain(`${point} does not answer`);
+    server.kill('SIGCONT');
+    await expect.poll(() => askShare(point), { timeout: 60_000 }).toBeNull();
+  },
+);
+
+// i[verify app.mode-not-kept]
+it.runIf(mayMount)('a file on FAT with the right content needs no write, whatever its mode', async () => {
+  const { actions, request } = open();
+  const directory = temporaryDirectory();
+  await bindDirectory(join(directory, 'card'), join(directory, 'boot'), likeFat);
+  const isSame = (target: string) => {
+    writeFileSync(target, 'text', { mode: 0o644 });
+    const { render, ...rest } = request(target, 'text', null);
+    return new Promise((resolve) =>
+      actions.draftFile({ ...rest, render: { ...render, mode: '600' } }, (draft) =>
+        resolve(draft.ok && draft.result.isSame),
+      ),
+    );
+  };
+  expect([await isSame(join(directory, 'boot/file')), await isSame(join(directory, 'file'))]).toEqual([
+    true,
+    false,
+  ]);
 });

@@ -18,7 +18,7 @@ import type {
   LedgerFile,
 } from '../../ports/index.ts';
 import { directoriesAbove, directoriesAboveAll, fileNameOf, isSamePlace, isWithin } from '../rules/index.ts';
-import { digestOf, hasSameBytes } from './contents.ts';
+import { digestOf, hasSameBytes, modeInSeal } from './contents.ts';
 import { placedLinkAbove } from './placed-links.ts';
 import { depthOf, directoriesOf, removeEmptied, withKeepAdvice } from './source-directories.ts';
 import { unwrittenCopy } from './task-ledger.ts';
@@ -244,9 +244,14 @@ export function* inspect(run: TaskRun, target: string): Steps<ActionOutcome<Foun
   const found = yield* wait<ActionOutcome<FoundCopy | null>>((resume) =>
     run.copies.inspect({ target, seen }, resume),
   );
-  if (found.ok && found.result !== null && found.result.seal !== seen?.seal)
-    run.seen.set(target, { ...found.result.content, seal: found.result.seal });
-  return withKeepAdvice(run, target, found);
+  if (!found.ok || found.result === null) return withKeepAdvice(run, target, found);
+  const { content, seal } = found.result;
+  if (seal !== seen?.seal) run.seen.set(target, { ...content, seal });
+  // i[impl app.mode-not-kept]
+  // While a copy has the mode that its write left, it counts as having the mode that was asked for.
+  const placed = run.ledger.entryOf(target)?.copy;
+  const mode = modeInSeal(placed?.seal) === content.mode ? placed?.mode : undefined;
+  return mode === undefined ? found : { ok: true, result: { seal, content: { ...content, mode } } };
 }
 
 export function lastSeen(run: TaskRun, target: string): InspectRequest['seen'] {

@@ -10,6 +10,7 @@ import { restoreListening } from '../default-listening.ts';
 import type { NodeLog } from '../log.ts';
 import { checkKeyFiles, loadNodeIdentity, machineRecordOf, ownRecord } from '../node-keys.ts';
 import type { OpenParts } from '../open-parts.ts';
+import { isOwnName } from '../own-files.ts';
 import { networkDiskProblems } from '../problems/network-disk.ts';
 import { systemClock } from '../system-ports.ts';
 
@@ -28,7 +29,7 @@ export async function openDisk(
   opened: OpenParts,
 ): Promise<Disk> {
   refuseUnsafeLinks(dataDir);
-  closeToGroup(dataDir);
+  closeToGroup(dataDir, isOwnName);
   const record = ownRecord(dataDir);
   const keeping = new HealingStore({
     directory: dataDir,

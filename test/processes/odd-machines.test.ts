@@ -1,0 +1,153 @@
+/** Nodes on machines with FAT, a network share or privacy addresses. bindfs stands in for the two file systems. */
+import { execFile } from 'node:child_process';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, it, onTestFinished } from 'vitest';
+import { isOwnName } from '../../src/daemon/own-files.ts';
+import { makeSigningKey } from '../apps/signing-key.ts';
+import { bindDirectory, likeFat } from '../support/bindfs.ts';
+import { canSeparate, layCable, type Machine } from './namespaces.ts';
+import { createPlace, ctlProgram, type Daemon, deadlineMs } from './support.ts';
+
+const patiently = { timeout: deadlineMs, interval: 200 };
+
+async function setUp() {
+  const place = createPlace();
+  onTestFinished(() => place.clear());
+  const at = (path: string) => join(place.path, path);
+  const key = makeSigningKey(place.path);
+  const start = () => place.start('pi', { env: { SEEDLING_APP_SIGNERS: `${key.file}.pub` } });
+  const write = (definition: object) => {
+    writeFileSync(at('app.json'), JSON.stringify(definition));
+    return at('app.json');
+  };
+  const deploy = (node: Daemon, definition: object) =>
+    node.ask(
+      'apps',
+      'deploy',
+      write({ user: 'root', confirm: false, ...definition }),
+      '--key',
+      key.file,
+      '--on',
+      'pi',
+      '--yes',
+    );
+  const node = await start();
+  await node.ask('init', '--label', 'pi');
+  const read = (path: string) => (existsSync(at(path)) ? readFileSync(at(path), 'utf8') : '');
+  return { at, read, start, write, deploy, node };
+}
+
+// i[verify app.mode-not-kept] t[verify identity.group-volume]
+it('files on FAT run on_change once for each change and at no start, and other disks still get their modes', async () => {
+  const { at, read, start, deploy, node: first } = await setUp();
+  await bindDirectory(at('card'), at('boot'), likeFat);
+  writeFileSync(at('overlay'), 'one');
+  const app = (text: string, mode: string) => ({
+    app: 'boot',
+    render: [
+      { target: at('boot/config.txt'), template: text, mode: '644', check: ['cat', '{{file}}'] },
+      { target: at('boot/overlay'), source: 'overlay' },
+      { target: at('rendered'), template: 'one', mode },
+      { target: at('carried'), source: 'overlay', mode },
+    ],
+    on_change: ['sh', '-c', 'printf x >> "$0"', at('runs')],
+  });
+  writeFileSync(at('boot/config.txt'), 'of the image');
+  await deploy(first, app('one', '644'));
+  await first.stop();
+  const node = await start();
+  await node.ask('rollout', '--wait');
+  expect(await node.ask('apps', 'diff', 'boot')).toMatchObject({ files: Array(4).fill({ state: 'same' }) });
+  expect(read('runs')).toBe('x');
+  await deploy(node, app('two', '600'));
+  const modes = () => ['rendered', 'carried'].map((name) => statSync(at(name)).mode & 0o777);
+  expect([read('runs'), read('card/config.txt'), modes()]).toEqual(['xx', 'two', [0o600, 0o600]]);
+  for (const name of ['rendered', 'carried']) chmodSync(at(name), 0o644);
+  await expect.poll(modes, patiently).toEqual([0o600, 0o600]);
+  expect(readdirSync(at('card')).sort()).toEqual(['config.txt', 'overlay']);
+  // This node has used every kind of file that apps keep.
+  expect(readdirSync(node.dataDir).filter((name) => !isOwnName(name))).toEqual([]);
+});
+
+// i[verify app.share]
+it('a node starts, serves its other apps and stops while the share of six apps hangs, and those catch up', async () => {
+  const { at, read, start, write, deploy, node: first } = await setUp();
+  const server = await bindDirectory(at('server'), at('share'));
+  mkdirSync(at('share/menus'));
+  symlinkSync('share/menus', at('link'));
+  writeFileSync(at('logo'), 'logo');
+  const app = (name: string, target: string, ...more: object[]) => ({
+    app: name,
+    params: [{ name: 'text' }],
+    follow: { text: 'motd' },
+    render: [{ target: at(target), template: '{{text}}' }, ...more],
+  });
+  await first.ask('set', 'motd', 'one');
+  // More apps than Node has threads for files.
+  const targets = ['share/a', 'share/b', 'share/c', 'share/menus/d', 'link/e', 'zone'];
+  for (const target of targets)
+    await first.ask('apps', 'apply', write(app(`app-${target.at(-1)}${target.length}`, target)));
+  await deploy(first, app('signed', 'share/f', { target: at('share/menus/logo'), source: 'logo' }));
+  await first.ask('rollout', '--wait');
+  await first.stop();
+  server.kill('SIGSTOP');
+  const node = await start();
+  await node.ask('set', 'motd', 'two');
+  await expect.poll(() => read('zone'), patiently).toBe('two');
+  expect(await node.stop()).toEqual({ code: 0, signal: null });
+  await start();
+  server.kill('SIGCONT');
+  await expect
+    .poll(() => ['a', 'menus/e', 'f'].map((name) => read(`server/${name}`)), patiently)
+    .toEqual(['two', 'two', 'two']);
+});
+
+// t[verify listen.dialable]
+it.runIf(canSeparate())(
+  'a leader with privacy addresses offers only its lasting one, and is reached there',
+  async () => {
+    const [place, cable] = [createPlace(), await layCable()];
+    onTestFinished(async () => {
+      await place.clear();
+      cable.close();
+    });
+    const start = async (name: string, { ip, enter, run }: Machine) => {
+      await run(
+        'sh',
+        '-ec',
+        `ip address flush dev eth0; cd /proc/sys/net/ipv6/conf/eth0; echo 0 > accept_dad; echo 2 > use_tempaddr
+      ip address add 2001:db8::${ip.at(-1)}/64 dev eth0 mngtmpaddr nodad
+      until ip address show temporary -tentative | grep -q inet6; do :; done`,
+      );
+      const node = await place.start(name, { through: enter, listen: ['[::]:7891'] });
+      const [command = '', ...args] = [
+        ...enter,
+        process.execPath,
+        ctlProgram,
+        '--data-dir',
+        node.dataDir,
+        '--json',
+      ];
+      const ask = async (...words: string[]) =>
+        JSON.parse((await promisify(execFile)(command, [...args, ...words])).stdout);
+      return { node, ask };
+    };
+    const [office, site] = await Promise.all([start('office', cable.left), start('site', cable.right)]);
+    await office.ask('init', '--label', 'office');
+    await site.ask('join', (await office.ask('invite', site.node.fingerprint, 'site')).invite);
+    await expect
+      .poll(() => site.ask('peers'), patiently)
+      .toMatchObject([{ connected: true, addresses: ['[2001:db8::1]:7891'] }]);
+  },
+);
