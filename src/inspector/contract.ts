@@ -242,7 +242,7 @@ export type StateValue = string | { readonly [state: string]: StateValue };
 
 export type MachineRecord = ActorStarted | ActorEnded | EventSent | StepTaken;
 
-/** What happened before a page subscribed: the last publish and the newest records, in order. */
+/** What happened before a page subscribed: the last publish, the last failures and the newest records, in order. */
 export interface Past {
   /** A `gap` stands for records that are not kept. It has the time of the record after it. */
   readonly records: readonly (MachineRecord | (RecordBase & { readonly kind: 'gap' }))[];

@@ -22,6 +22,8 @@ export const waitingBytesMax = 524_288;
 export const recordsKept = 4_096;
 /** Bytes of the newest records that a page gets when it opens. Records without fields take about 130 each. */
 export const pastBytesMax = 524_288;
+/** Failures of each kind that are kept beside the newest records. */
+export const failuresKept = 32;
 /** Records that are kept from the start of the last publish on: in all, and of those before the version was verified. */
 export const publishRecordsMax = 1_000;
 export const publishLeadRecordsMax = 100;

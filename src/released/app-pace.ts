@@ -1,11 +1,18 @@
 /** The released module `actors/apps/app-pace.ts`. A node's `pace` is of this class, because a program's own actors get it too. */
 import { ChangePace, type AppNotes as Notes } from '../../actors/apps/change-pace.ts';
+import type { ProbationNotes as Probation } from '../../actors/apps/probation-notes.ts';
 import type { AppDefinition } from '../apps/rules/index.ts';
 import { type AppCourse, courseOfTimedPhase } from './app-course.ts';
 import { type AppSafety, phaseOfSafety } from './app-trial.ts';
 
 export { holdLeftMs } from '../../actors/apps/change-pace.ts';
-export type { ProbationNotes } from '../../actors/apps/probation-notes.ts';
+
+export interface ProbationNotes extends Probation {
+  /** @deprecated Nothing sets it any more. See `unitStart`. */
+  invocation?: string | undefined;
+  /** @deprecated Nothing sets it any more. See `unitStart`. */
+  isInvocationEarly?: boolean;
+}
 
 /** @deprecated Notes of 0.2.0 that nothing reads or sets any more. */
 interface FormerNotes {

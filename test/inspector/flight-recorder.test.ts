@@ -11,7 +11,13 @@ import {
   type Inspectable,
   type InspectionObserver,
 } from '../../src/inspector/feed/flight-recorder.ts';
-import { pastBytesMax, publishMs, recordBytesMax, recordsKept } from '../../src/inspector/limits.ts';
+import {
+  failuresKept,
+  pastBytesMax,
+  publishMs,
+  recordBytesMax,
+  recordsKept,
+} from '../../src/inspector/limits.ts';
 
 const child = setup({ types: { events: {} as { type: 'ask' } } }).createMachine({
   id: 'child',
@@ -189,7 +195,39 @@ describe('the past that a page gets', () => {
     for (let sent = 0; sent < recordsKept; sent += 1) count();
     actor.send({ type: 'go' });
     const later = story(recorder.past()).filter((type) => type !== 'count');
-    expect(later.join(' ')).toBe('publish payload.verified payload.rejected gap go ask answered');
+    expect(later.join(' ')).toBe('gap publish payload.verified payload.rejected gap go ask answered');
+  });
+
+  // w[verify view.past]
+  it('has the newest failures of each kind, after routine and other failures have filled the ring', () => {
+    const { actor, recorder } = record();
+    actor.send({ type: 'crash' });
+    for (let sent = 0; sent < 2 * failuresKept; sent += 1)
+      actor.send({ type: 'payload.rejected', reason: 'late', secret: '' });
+    for (let seq = 0; seq < recordsKept; seq += 1) actor.send({ type: 'count', seq, secret: '' });
+    const past = recorder.past();
+    const rejections = Array.from({ length: failuresKept }, () => 'payload.rejected');
+    expect(story(past).filter((type) => type !== 'count' && type !== 'gap')).toEqual([
+      'xstate.error.actor.brittle',
+      ...rejections,
+    ]);
+    expect(story(past).slice(0, 3)).toEqual(['gap', 'xstate.error.actor.brittle', 'gap']);
+    expect(past.actors.map(({ name }) => name)).toContain('brittle');
+  });
+
+  it('has the step in which an app failed, after routine has filled the ring', () => {
+    const app = setup({}).createMachine({
+      id: 'app',
+      initial: 'probation',
+      states: { probation: { on: { 'probation.failed': 'undoing' } }, undoing: {} },
+    });
+    const actor = createActor(app).start();
+    const idle = () => {};
+    const recorder = new FlightRecorder(actor as unknown as Inspectable, systemClock, idle, idle, mistake);
+    actor.send({ type: 'probation.failed' });
+    for (let sent = 0; sent < recordsKept; sent += 1) actor.send({ type: 'tick' });
+    const [, step] = recorder.past().records;
+    expect(step).toMatchObject({ value: 'undoing', transitions: [{ event: 'probation.failed' }] });
   });
 
   it('goes on after a dial attempt has failed at its creation', () => {

@@ -264,6 +264,54 @@ describe('a page that opens late', () => {
     });
   });
 
+  const took = (actor: string, heard: string, value: string, cause = heard): MachineRecord => {
+    const transitions = [{ from: '', event: cause, index: 0, to: [value] }];
+    return { kind: 'step', at: 1, actor, event: heard, value, transitions };
+  };
+  const applier: ActorRecord = { ...dialLoop, id: 'r', name: 'applier', machine: 'applier' };
+
+  // w[verify view.causes]
+  it.each([
+    [
+      'a refused version',
+      [
+        took('r', 'candidate.verified', 'refusing'),
+        took('r', 'kept', 'idle'),
+        told('r', { type: 'payload.rejected' }),
+        took('s', 'payload.rejected', 'following'),
+        told('s', { type: 'payload.refused' }),
+        took('p', 'candidate.judged', 'closing'),
+        told('p', { type: 'abort' }),
+      ],
+    ],
+    [
+      'a full disk',
+      [
+        told('r', { type: 'store.failed' }),
+        took('r', 'store.failed', 'degraded'),
+        told('r', { type: 'store.degraded' }),
+      ],
+    ],
+    [
+      'an undo',
+      [
+        took('a', 'step.proposed', 'undoing', 'probation.failed'),
+        took('a', 'step.proposed', 'undone', 'probation.passed'),
+      ],
+    ],
+    ['a failed change without an undo', [took('a', 'step.proposed', 'settled', 'change.failed')]],
+    [
+      'an error that ends the parent too',
+      [event(1, 'k', 'a', 'xstate.error.actor.worker'), told('a', { type: 'xstate.error.actor.app.till' })],
+    ],
+  ])('counts %s as one failure, each time', (_what, once) => {
+    const timeline = new Timeline('live', true);
+    timeline.setActors([supervisor, applier, peer, app, worker], { records: once, actors: [] });
+    expect(rowsOf(timeline).failures).toBe(1);
+    timeline.add([took('r', 'candidate', 'verifying'), ...once]);
+    expect(rowsOf(timeline).failures).toBe(2);
+  });
+
   // w[verify view.past]
   it('lists nothing twice when it comes back, and marks each gap, which is no failure', () => {
     const timeline = new Timeline('live', true);

@@ -11,7 +11,14 @@ import type { InspectionEvent } from 'xstate';
 import { withSender } from '../../../machines/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import type { ActorRecord, MachineRecord, Past } from '../contract.ts';
-import { pastBytesMax, publishLeadRecordsMax, publishMs, publishRecordsMax, recordsKept } from '../limits.ts';
+import {
+  failuresKept,
+  pastBytesMax,
+  publishLeadRecordsMax,
+  publishMs,
+  publishRecordsMax,
+  recordsKept,
+} from '../limits.ts';
 import {
   actorsBelow,
   type InspectedActor,
@@ -32,6 +39,8 @@ export type InspectionObserver = (actor: InspectedActor, event: InspectionEvent)
 
 /** The types of the events whose fields say why something failed. */
 const failurePattern = /^xstate\.error\.|^abort$|\.(?:failed|refused|rejected)$/;
+/** Matches the kind of an event that is kept beyond the ring: an actor's error, or a refused version. */
+const keptPattern = /^xstate\.error\.|^payload\.rejected$|^publish\.refused$/;
 
 export class FlightRecorder {
   /** The number the next entry gets; entries are numbered from 0. */
@@ -45,6 +54,8 @@ export class FlightRecorder {
   readonly #subscription: { unsubscribe(): void };
   /** Entries share these records, so that an actor's name outlasts the actor. */
   readonly #names = new WeakMap<InspectedActor, ActorRecord>();
+  /** The newest failures by kind. Routine fills the ring within minutes, and a failure that repeats must not push out the others. */
+  readonly #failures = new Map<string, readonly Entry[]>();
   /** The entries of unfinished steps, by actor. */
   readonly #stepping = new WeakMap<object, Entry>();
   /** The transitions that an actor took when it was created. They belong to the step of its start. */
@@ -97,18 +108,26 @@ export class FlightRecorder {
   }
 
   // w[impl view.past]
-  /** The newest records, and before them those of the last publish that are older. The cause of a publish often lies before it. */
+  /** The newest records, the last publish and the kept failures, in order, with a gap wherever records are missing. */
   past(): Past {
     let start = this.next;
     for (let bytes = 0; start > this.oldest && bytes < pastBytesMax; start -= 1)
       bytes += this.json(start - 1)?.length ?? 0;
-    const newest = this.#entries(start, this.next - start);
-    const first = Math.min(start, this.#publish?.first ?? start);
-    const older = this.#publishEntries().slice(0, start - first);
-    const olderEnd = older.length === 0 ? 0 : first + older.length;
-    const gap = olderEnd < start ? [{ kind: 'gap', at: newest[0]?.at ?? 0 } as const] : [];
-    const named = [...older, ...newest].flatMap(({ actor, from }) => [actor, from ?? actor]);
-    return { records: [...older.map(parsed), ...gap, ...newest.map(parsed)], actors: [...new Set(named)] };
+    const kept = [
+      this.#entries(start, this.next - start),
+      this.#publishEntries(),
+      ...this.#failures.values(),
+    ];
+    const entries = [...new Set(kept.flat())].sort((a, b) => a.number - b.number);
+    const records = entries.flatMap((entry, index): Past['records'] => {
+      const follows = entry.number === (entries[index - 1]?.number ?? -1) + 1;
+      return follows ? [parsed(entry)] : [{ kind: 'gap', at: entry.at }, parsed(entry)];
+    });
+    return { records, actors: [...new Set(entries.flatMap(({ actor, from }) => [actor, from ?? actor]))] };
+  }
+
+  #keepFailure(kind: string, entry: Entry): void {
+    this.#failures.set(kind, [...(this.#failures.get(kind) ?? []), entry].slice(-failuresKept));
   }
 
   #entries(first: number, length: number): readonly Entry[] {
@@ -183,6 +202,8 @@ export class FlightRecorder {
     });
     // Formatting drops the event, and with it whatever the allow-list hides.
     if (isFailure) entryJson(entry);
+    const [kind] = keptPattern.exec(event.type) ?? [];
+    if (kind !== undefined) this.#keepFailure(kind, entry);
   }
 
   #takeMicrostep(actor: InspectedActor, taken: readonly InspectedTransition[]): void {
@@ -195,6 +216,10 @@ export class FlightRecorder {
     if (step !== null) {
       step.type = type;
       step.value = value ?? {};
+      // An app raises its failures itself, so only its steps show them.
+      const hasFailed = ({ eventType, target }: InspectedTransition) =>
+        target !== undefined && eventType.endsWith('.failed');
+      if (step.actor.machine === 'app' && step.transitions.some(hasFailed)) this.#keepFailure('app', step);
     }
     if (status !== 'active') this.#note('ended', actor, { type: status });
   }
@@ -218,6 +243,7 @@ export class FlightRecorder {
   #note(kind: Entry['kind'], actor: InspectedActor, more: Partial<Entry>): Entry {
     if (this.#publish?.first === this.next - recordsKept) this.#publish.saved = this.#publishEntries();
     const entry: Entry = {
+      number: this.next,
       kind,
       at: this.#clock.now(),
       actor: this.#nameOf(actor),

@@ -1,5 +1,5 @@
 /** Entries of the flight recorder as the records of the feed, each as the JSON it is sent as. */
-import { isError, printable } from '../../protocol/index.ts';
+import { errorClass, printable } from '../../protocol/index.ts';
 import type {
   ActorContext,
   ActorRecord,
@@ -17,6 +17,7 @@ import { type InspectedTransition, transitionTaken } from './transitions.ts';
 
 /** One inspection event as it is recorded. `json` is created when the entry is first sent. */
 export interface Entry {
+  readonly number: number;
   readonly kind: MachineRecord['kind'];
   readonly at: number;
   readonly actor: ActorRecord;
@@ -79,9 +80,8 @@ export function showEvent(type: string, event: object | null): ShownEvent {
 /** An error's message may quote a param's value, so only the log has it. */
 function showError(event: { readonly actorId?: unknown; readonly error?: unknown } | null) {
   if (event === null) return null;
-  const { actorId, error } = event;
-  const error_class = isError(error) ? error.constructor?.name : typeof error;
-  return show({ actorId, error_class }, fields(plain('actorId', 'error_class')));
+  const shown = { actorId: event.actorId, error_class: errorClass(event.error) };
+  return show(shown, fields(plain('actorId', 'error_class')));
 }
 
 /** What a page that watches an actor is shown of it. */

@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { type AnyActorRef, createMachine, fromCallback } from 'xstate';
 import { callbackActor, nodeSystemOf, supervise } from '../../../actors/index.ts';
 import { runDaemonActors } from '../../../src/daemon/daemon-actors.ts';
+import { showContext } from '../../../src/inspector/feed/records.ts';
 import { problemOf } from '../../../src/protocol/index.ts';
 import { TestGrove } from '../../actors/test-grove.ts';
 import { codesOf, expectToFollow, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';
@@ -54,6 +55,16 @@ it('an actor that keeps throwing is cleaned up, replaced ever later, and a probl
   expect(problems()).toEqual([expect.stringMatching(/brittle keeps failing.*a mistake of ours/)]);
   grove.advance(60_000);
   expect([counts.started, problems()]).toEqual([8, []]);
+});
+
+// w[verify feed.errors]
+it('the supervisor’s context, as the page and a bug report show it, lacks the message of an actor’s error', () => {
+  const { supervisor, child } = nodeOnVirtualClock();
+  supervise(supervisor, { brittle: brittle().logic });
+  child('brittle').send({ type: 'anything' });
+  const shown = showContext('supervisor', supervisor.getSnapshot().context);
+  expect(shown).toMatchObject({ daemonActors: { brittle: { failures: 1 } } });
+  expect(JSON.stringify(shown)).not.toContain('a mistake of ours');
 });
 
 it('the children of a chart that throws are cleaned up', () => {

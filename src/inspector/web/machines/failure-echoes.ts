@@ -1,0 +1,37 @@
+/** A failure takes several rows as it passes from actor to actor. The legend counts the first, and this file finds the others. */
+import type { StepTaken } from '../../contract.ts';
+import type { TimelineEntry } from '../data/timeline.ts';
+import { isFailure, toneOf } from './meanings.ts';
+import { causeOf } from './row-words.ts';
+
+// w[impl view.causes]
+/** Returns a function that takes every record in order, and says whether it only passes on an earlier failure. */
+export function echoFinder(): (record: TimelineEntry['record']) => boolean {
+  /** By actor. A step is recorded before the events that it sends. */
+  const lastSteps = new Map<string | null, StepTaken>();
+  /** Actors that have taken no step since a child's error. One that does not handle the error fails with it. */
+  const heardError = new Set<string | null>();
+  return (record) => {
+    if (record.kind === 'lost') {
+      lastSteps.clear();
+      heardError.clear();
+    } else if (record.kind === 'ended') {
+      lastSteps.delete(record.actor);
+    } else if (record.kind === 'step') {
+      const wasInTrouble = toneOf(lastSteps.get(record.actor)?.value ?? null) === 'bad';
+      lastSteps.set(record.actor, record);
+      // A step that throws has no event.
+      if (record.event !== '') heardError.delete(record.actor);
+      return isFailure(record.event) || (wasInTrouble && !isFailure(causeOf(record)));
+    } else if (record.kind === 'event') {
+      if (record.event.type.startsWith('xstate.error.')) {
+        heardError.add(record.to);
+        return heardError.delete(record.from);
+      }
+      // A peer actor passes on the applier's refusal as an `abort`.
+      const handled = lastSteps.get(record.from)?.event ?? '';
+      return record.from !== record.to && (isFailure(handled) || handled === 'candidate.judged');
+    }
+    return false;
+  };
+}
