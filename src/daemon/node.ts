@@ -210,7 +210,7 @@ async function openNode(options: NodeOptions, opened: OpenParts): Promise<Omit<S
     const shown = { endpoint, system, control, operators: operators.server, uptimeSeconds, awaitsGrove };
     served = opened.add(await instruments.serve({ dataDir, log, ...shown }));
   }
-  const startWait = opened.add(waitAfterStart(system));
+  const startWait = opened.add(waitAfterStart(system, store));
   // Started last, so that they stop before the parts that they use.
   const ofActors = { system, control, store, endpoint, signer, systemApps, definitions, log, warn };
   actors = opened.add(runDaemonActors(system, daemonActors(options, ofActors)));

@@ -4,12 +4,13 @@
  * A program that ends on its stored values takes its node with it, before the node can hear of better ones. That would repeat at every
  * start. So the node first catches up with a peer. The wait is bounded, because a program must also start without a network.
  */
-// The fake timers of a program's tests replace the global functions, and not these bindings.
-import { clearTimeout, setTimeout } from 'node:timers';
-import type { NodeSystem } from '../../../actors/index.ts';
-import { isCatchingUp } from '../../../machines/index.ts';
+import { type NodeSystem, whenStoreFails } from '../../../actors/index.ts';
+import { isCatchingUp, trialName } from '../../../machines/index.ts';
+import { setbacksMax, watchedWave } from '../../fleet/index.ts';
+import type { NodeStore } from '../../store/index.ts';
 
-const startWaitMsMax = 3_000;
+/** The fake timers of a program's tests may replace even the functions of `node:timers`. They leave this signal alone. */
+const timeLimit = AbortSignal.timeout.bind(AbortSignal, 3_000);
 
 export interface StartWait {
   isOver(): boolean;
@@ -19,24 +20,28 @@ export interface StartWait {
 }
 
 // i[impl library.first-call]
-export function waitAfterStart(system: NodeSystem): StartWait {
+export function waitAfterStart(system: NodeSystem, store: NodeStore): StartWait {
+  const { supervisor } = system;
   let isOver = false;
   let resolve = () => {};
   const over = new Promise<void>((given) => {
     resolve = given;
   });
-  const timer = setTimeout(close, startWaitMsMax);
-  // `createGroveSystem` reports a failure of the supervisor.
-  const subscription = system.supervisor.subscribe({ next: look, error: () => {} });
+  const limit = timeLimit();
+  limit.addEventListener('abort', close);
+  // The failures of these actors are reported elsewhere. Only a leader has the second.
+  const subscriptions = [supervisor, supervisor.system.get(trialName)].map((actor) =>
+    actor?.subscribe({ next: look, error: () => {} }),
+  );
 
   function look(): void {
-    if (isCurrent(system) && !reportsCrash(system)) void close();
+    if (isCurrent(system) && !reportsCrash(system, store)) void close();
   }
 
   function close(): Promise<void> {
     isOver = true;
-    clearTimeout(timer);
-    subscription.unsubscribe();
+    limit.removeEventListener('abort', close);
+    for (const subscription of subscriptions) subscription?.unsubscribe();
     resolve();
     return over;
   }
@@ -54,10 +59,17 @@ function isCurrent({ supervisor }: NodeSystem): boolean {
 
 // g[impl trial.watchers]
 /**
- * The tried value may have caused the last crash, and may cause the next at the first call. So the node takes the whole wait, in which its
- * report reaches the trial and an abort can come back. That also holds for a leader that tries the value itself.
+ * The tried value may have caused the last crash, and may cause the next at the first call. So a member takes the whole wait, in which its
+ * report reaches the trial and an abort can come back. A leader that tries the value itself sees when its crash has been counted.
  */
-function reportsCrash({ standing, reporter }: NodeSystem): boolean {
+function reportsCrash({ standing, reporter, supervisor }: NodeSystem, store: NodeStore): boolean {
   const trial = standing?.trial;
-  return trial !== undefined && (reporter.crashSeq ?? 0) >= trial.id && reporter.ownTrial() !== null;
+  if (trial === undefined || (reporter.crashSeq ?? 0) < trial.id || reporter.ownTrial() === null)
+    return false;
+  const setbacks = whenStoreFails(
+    () => watchedWave(store.notes().trials, trial)?.setbacks ?? [],
+    () => [],
+  );
+  const ownBoot = supervisor.getSnapshot().context.input.boot;
+  return setbacks.length >= setbacksMax || !setbacks.some(({ boot }) => boot === ownBoot);
 }

@@ -78,3 +78,22 @@ it('reports a crash in a trial before the first call, and does not hold back a l
     .toMatchObject({ value: { trial: { setbacks: ['shop restarted after a crash'] } } });
   expect(await waits(await crashed(leader))).toBe(false);
 });
+
+// g[verify trial.watchers] i[verify library.first-call]
+it('holds back a leader that crashed in its own trial only until that crash is counted, or has aborted the trial', async () => {
+  let [leader] = (await groveOf()) as [OperatedNode];
+  await leader.run('set', 'host', 'db-1');
+  await firstCall(leader);
+  await leader.run('set', 'host', 'db-2', '--try-on', 'office', '--bake', '1h');
+  for (const count of [1, 2]) {
+    leader = await crashed(leader);
+    expect(await waits(leader)).toBe(true);
+    const called = firstCall(leader);
+    await expect
+      .poll(() => leader.request('/grove/trial'))
+      .toHaveProperty('value.trial.setbacks.length', count);
+    expect(await waits(leader)).toBe(false);
+    expect(await called).toEqual({ host: 'db-2' });
+  }
+  expect(await firstCall(await crashed(leader))).toEqual({ host: 'db-1' });
+});
