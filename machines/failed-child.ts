@@ -44,11 +44,20 @@ export function stopChild(
   id: string,
   { name = id, keepsOrphans = false }: StopOptions = {},
 ): void {
-  const child = parent.getSnapshot().children?.[id]?.getSnapshot();
-  if (child?.status === 'error') enqueue({ type: 'logFailure', params: actorFailure(name, child.error) });
+  logIfFailed(enqueue, parent, id, name);
   if (!keepsOrphans)
     for (const orphan of orphansOf(parent, id)) enqueue.sendTo(orphan, { type: 'xstate.stop' });
   enqueue.stopChild(id);
+}
+
+/** A node that gives up logs the last failure at once, and stops that child only when it begins again. */
+const logged = new WeakSet<AnyActorRef>();
+
+export function logIfFailed(enqueue: Queue, parent: AnyActorRef, id: string, name = id): void {
+  const child: AnyActorRef | undefined = parent.getSnapshot().children?.[id];
+  if (child?.getSnapshot().status !== 'error' || logged.has(child)) return;
+  logged.add(child);
+  enqueue({ type: 'logFailure', params: actorFailure(name, child.getSnapshot().error) });
 }
 
 /** The action `logFailure` of a machine that a program runs outside a node, where there is no log. */

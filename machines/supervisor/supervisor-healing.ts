@@ -14,6 +14,7 @@ import { changing, nothing, sending, together } from '../step.ts';
 import { saysRemoved } from './join-failures.ts';
 import type { SupervisorContext, SupervisorEffect, SupervisorStep } from './supervisor-context.ts';
 import { renewDaemonActors } from './supervisor-daemon-actors.ts';
+import { greetedPeerCount } from './supervisor-links.ts';
 import { restartServices } from './supervisor-services.ts';
 
 /** The new links of a reread bring the version again at once. Without this bound, a lasting mistake would make the node give up. */
@@ -25,8 +26,7 @@ export function mayHaveLostVersion(context: SupervisorContext, actorId: string):
   if (!mayReread(context)) return false;
   if (actorId !== 'applier') return actorId === 'publisher';
   // With more peers the version comes again by itself, and after a reread each of them would bring it.
-  const greeted = Object.values(context.links).filter(({ greetedAt }) => greetedAt !== null);
-  return new Set(greeted.map(({ fingerprint }) => fingerprint)).size <= 1;
+  return greetedPeerCount(context) <= 1;
 }
 
 // g[impl membership.reread]

@@ -8,6 +8,11 @@ import type { LinksChanged } from '../links/links-events.ts';
 import { sending } from '../step.ts';
 import type { SupervisorContext, SupervisorEffect, SupervisorStep } from './supervisor-context.ts';
 
+export function greetedPeerCount({ links }: SupervisorContext): number {
+  const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
+  return new Set(greeted.map(({ fingerprint }) => fingerprint)).size;
+}
+
 /** Updates the supervisor's copy of the links actor's state, and passes that actor's events on to operators. */
 export function noteLinks(context: SupervisorContext, event: LinksChanged): SupervisorStep {
   const { join, ...changes } = event.changes;

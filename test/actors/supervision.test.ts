@@ -5,7 +5,7 @@ import type { AnyActorRef } from 'xstate';
 import { verdictsOf } from '../../actors/gossip/member-verdicts.ts';
 import { plainWork } from '../../actors/index.ts';
 import type { GroveStore, PayloadCommit, Signer } from '../../src/ports/index.ts';
-import { LinkChunks } from '../../src/protocol/index.ts';
+import { LinkChunks, restartsMax } from '../../src/protocol/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
 let grove: TestGrove;
@@ -179,6 +179,23 @@ describe('an actor that fails is replaced', () => {
       await expectGoesOn(nodes, { restarts: 0 });
     },
   );
+
+  // g[verify membership.supervision] g[verify membership.reread]
+  it('a member that returns to six peers survives a version that its applier can never take', async () => {
+    const nodes = await grove.formed(7, (number) => (number === 2 ? { wrapStore: mistakenCommit } : {}));
+    const [leader, member] = nodes as [TestNode, TestNode];
+    const others = nodes.filter((node) => node !== member);
+    grove.advance(60_000);
+    for (const { transport } of others) grove.network.cut(transport, member.transport);
+    await leader.set('greeting', 'never');
+    grove.advance(5_000);
+    mistakes = 100;
+    for (const { transport } of others) grove.network.heal(transport, member.transport);
+    grove.advance(300_000);
+    // The first link is alone and causes a reread. Then each peer brings the version.
+    expect(member.failedActors.length).toBeGreaterThan(restartsMax);
+    expect(member.failures).toEqual([]);
+  });
 
   // g[verify membership.reread]
   it('a member with two links works with the version that its applier stored before it failed', async () => {
@@ -421,6 +438,26 @@ describe('a node whose actors fail time and again', () => {
     for (let count = 0; count < 6; count += 1) await leader.set('greeting', `${count}`);
     expect(leader.failures).toEqual(['publisher failed again after 5 restarts: Error']);
     expect(leader.failedActors).toHaveLength(6);
+  });
+
+  // g[verify membership.failure-logged]
+  it('logs the failure at which it gives up, and not again when it begins again', async () => {
+    const [node] = (await grove.formed(1)) as [TestNode];
+    const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
+    onTestFinished(() => warn.mockRestore());
+    for (let count = 0; count < 5; count += 1) failActor(node, 'tree');
+    const { supervisor } = node.system;
+    mistakes = 1;
+    supervisor.system.get('paramActuator').send(Object.defineProperty({}, 'type', { get: mistake }));
+    const logged = () => [node.state, node.failedActors.slice(5)];
+    const line = {
+      actor: 'paramActuator',
+      error: 'Error',
+      stack: expect.arrayContaining([expect.any(String)]),
+    };
+    expect(logged()).toEqual(['failed', [line]]);
+    supervisor.send({ type: 'beginning.due' });
+    expect(logged()).toEqual([{ member: 'leading' }, [line]]);
   });
 
   // g[verify membership.supervision]

@@ -218,15 +218,16 @@ function fails(memory: SupervisorMemory, event: SupervisorEvent, after: Step['af
   // The failures of the daemon's actor do not count against the node.
   if (id === 'extra') return memory;
   if (['stopping', 'failed'].includes(life) || (life === 'leaving' && id === 'departGrove')) return memory;
-  if (restarts >= restartsMax || id === 'reopenStore') return { ...memory, life: 'failed' };
+  const peers = new Set(
+    Object.values(links).flatMap(({ greeted, fingerprint }) => (greeted ? [fingerprint] : [])),
+  );
+  const allowed = restartsMax + (id === 'applier' && peers.size > 1 ? peers.size - 1 : 0);
+  if (restarts >= allowed || id === 'reopenStore') return { ...memory, life: 'failed' };
   demand(
     !services.includes(id) || after.children.some((child) => child.id === id),
     'a failed actor is replaced',
   );
   // g[verify membership.reread]
-  const peers = new Set(
-    Object.values(links).flatMap(({ greeted, fingerprint }) => (greeted ? [fingerprint] : [])),
-  );
   const isWriter = id === 'publisher' || (id === 'applier' && peers.size <= 1);
   const rereads = isWriter && restarts < rereadsMax && writing.includes(life);
   return { ...memory, restarts: restarts + 1, life: rereads ? 'healing' : life };
