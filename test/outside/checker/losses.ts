@@ -124,7 +124,7 @@ function* judgeNaming(run: Observed, losses: readonly Loss[]): Iterable<Finding>
       : breach('a change in force is named as undone', verdict, mark);
 }
 
-/** The terms do not show this loss, and the present leader may never have had its own version with that number. */
+/** The terms do not show this loss, and the present leader may lack its own version with that number. */
 function cannotBeNamed(run: Observed, { from, to }: Step): boolean {
   const { final } = run;
   const leader = run.nodeOf(final.leader);
@@ -132,7 +132,8 @@ function cannotBeNamed(run: Observed, { from, to }: Step): boolean {
   if (from.term === to.term) return final.leader !== to.leader || run.wasRestored(leader, to.atMs);
   // A recovery drops the earlier terms. The member may have held a later version than it was seen to read.
   const isAcrossRecovery = final.order[firstDifference(final.order, from.order)]?.name === 'recovery';
-  const had = new Set(run.reads.filter(({ node }) => node === leader).map(({ version }) => version.seq));
+  const onDisk = run.reads.filter(({ node, atMs }) => node === leader && !run.wasRestored(node, atMs));
+  const had = new Set(onDisk.map(({ version }) => version.seq));
   const numbers = Array.from({ length: final.recoveredFrom - from.seq }, (_, index) => from.seq + index);
   return isAcrossRecovery && numbers.some((seq) => !had.has(seq));
 }
