@@ -125,7 +125,7 @@ export function draftPayload(
   if (change.kind === 'init') return draftFirst(current, change, options);
   if (current === null) return refusalOf('no-grove');
   // g[impl terms.hand-over]
-  if (current.now === true && !mayFollowHandOver(change)) {
+  if (current.now === true && !mayFollowHandOver(current, change)) {
     return refuseWithSteps(
       'operation_in_progress',
       say`the grove is just being handed over: change it on its next leader, or ${run(step('grove take-over'))} here to stay the leader`,
@@ -154,9 +154,12 @@ export function draftPayload(
 }
 
 /** The next leader may go on from the hand-over's version at any time, which undoes every later one that withdraws no grant. */
-function mayFollowHandOver(change: Change): boolean {
-  if (change.kind === 'standby') return !change.add;
-  return ['hand-over', 'take-over', 'no-standby', 'republish'].includes(change.kind);
+function mayFollowHandOver({ standby = [], recovery_key }: Payload, change: Change): boolean {
+  // Naming a recovery key and adding a standby pass only where they publish nothing.
+  if (change.kind === 'recovery-key') return recovery_key !== undefined;
+  if (change.kind === 'standby' && change.add)
+    return recovery_key !== undefined && standby.some(({ leader_fp }) => leader_fp === change.fp);
+  return isSuccessionChange(change) || change.kind === 'republish';
 }
 
 /** The payload with the change, before new readers get their keys. Null when the change is refused or has no effect. */

@@ -159,8 +159,17 @@ describe('a hand-over', () => {
     expect(isNewer(taken, publish(handing, takeOver, second))).toBe(true);
     expect(taken.now).toBeUndefined();
     expect(taken.standby?.map(({ leader_fp }) => leader_fp)).toEqual([second.fingerprint]);
-    for (const change of [param, { kind: 'standby', add: true, fp: second.fingerprint } as const])
-      expect(refusal(handing, change, founder)).toContain('handed over');
+    expect(refusal(handing, param, founder)).toContain('handed over');
+  });
+
+  // g[verify terms.one-hand-over]
+  it('refuses a new standby, and answers as usual about a present standby or a second recovery key', () => {
+    const withoutStandby = publish(named, { kind: 'hand-over', fp: third.fingerprint }, founder);
+    expect(refusal(withoutStandby, add(second), founder)).toContain('handed over');
+    expect(publish(handing, add(second), founder)).toBe(handing);
+    expect(refusal(handing, { kind: 'recovery-key', key: third.publicKey }, founder)).toContain(
+      'never replaced',
+    );
   });
 
   // g[verify terms.one-hand-over]
