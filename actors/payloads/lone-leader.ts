@@ -14,13 +14,19 @@ import type { Notices } from '../notice-board.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
 // g[impl leader.restored-alone]
-/** The leader's version `seq` is still that of its backup, which lists other members, and none of them has greeted since the restore. */
+/** The leader's version `seq` is still that of its backup, which lists other members, and nothing has ended the guard since the restore. */
 export function isRestoredAlone(store: CompleteStore, notices: Readonly<Notices>, seq: number): boolean {
   const { standing } = notices.supervisor;
   if (standing?.role !== 'leader' || standing.members.length === 1) return false;
   if (greetedMembers(notices).length > 0) return false;
   const { rollCall } = store.notes();
   return awaitsGreeting(rollCall) && rollCall.seq === seq;
+}
+
+/** Ends the guard `holding` for good. A published version needs no such note, because it has a higher number than the backup. */
+export function endHolding(store: CompleteStore): void {
+  const { rollCall } = store.notes();
+  if (awaitsGreeting(rollCall)) store.keepNotes({ rollCall: { ...rollCall, isHoldingOver: true } });
 }
 
 /** Returns the function that hears each greeting. It stores the first one of a member, so that a restart does not bring the guard back. */
@@ -31,11 +37,9 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
     whenStoreFails(
       () => {
         const { rollCall } = store.notes();
-        if (awaitsGreeting(rollCall)) {
-          // A former member is let in for a hello too.
-          if (rollCall.counts[fingerprint] === undefined) return;
-          store.keepNotes({ rollCall: { ...rollCall, isGreeted: true } });
-        }
+        // A former member is let in for a hello too.
+        if (awaitsGreeting(rollCall) && rollCall.counts[fingerprint] === undefined) return;
+        endHolding(store);
         isDone = true;
       },
       (detail) => log.warn('the first greeting after a restore could not be noted', { detail }),
@@ -56,5 +60,5 @@ function greetedMembers({ supervisor: { standing }, links: { links } }: Readonly
 }
 
 function awaitsGreeting(rollCall: RollCall | null | undefined): rollCall is RollCall {
-  return rollCall?.after === 'restore' && rollCall.isGreeted !== true;
+  return rollCall?.after === 'restore' && rollCall.isHoldingOver !== true;
 }

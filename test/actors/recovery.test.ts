@@ -77,6 +77,17 @@ describe('a leader that `restore` has put back', () => {
     expect(await leader.set('greeting', 'next')).toMatchObject({ value: { seq: 5 } });
   });
 
+  it('takes changes for good after a forced one without effect', async () => {
+    const { backup, one, two } = await withBackup(6);
+    for (const member of [one, two]) await member.stop();
+    restore(backup);
+    const leader = grove.node(1, { directory: backup });
+    const idle = { kind: 'params', set: [], unset: [] } as const;
+    expect(await leader.change(idle)).toMatchObject(holding);
+    expect(await leader.change(idle, { force: true })).toMatchObject({ value: { unchanged: true } });
+    expect(await (await restarted(leader, backup)).set('greeting', 'next')).toMatchObject({ ok: true });
+  });
+
   it('takes changes for good once a member has greeted, and a former member does not count', async () => {
     const directories = [grove.directory(), grove.directory(), grove.directory()] as const;
     const nodes = await grove.formed(3, (number) => ({ directory: directories[number - 1] ?? '' }));

@@ -116,6 +116,26 @@ it('a leader that is told of its removal takes changes only while a linked membe
   expect(await old.set('release', 'alone')).toMatchObject(toldRemoved);
 });
 
+// g[verify removal.told-alone]
+it('a member that a thief has removed takes changes from its recovery on', async () => {
+  const [thief, trusted] = (await grove.formed(3)) as [TestNode, TestNode, TestNode];
+  await thief.change({ kind: 'recovery-key', key: paper.publicKey });
+  grove.advance(5_000);
+  const groveId = trusted.context.standing?.groveId ?? '';
+  await thief.change({ kind: 'revoke', fp: trusted.fingerprint });
+  grove.advance(5_000);
+  for (let count = 0; count < 20; count += 1) await thief.set('release', `stolen-${count}`);
+  grove.advance(5_000);
+  await thief.stop();
+
+  const grant = signRecovery({ groveId, recovery: 0, leaderFingerprint: trusted.fingerprint }, paper);
+  await trusted.change({ kind: 'take-over', recovery: { number: 0, grant } }, force);
+  for (let round = 0; round < 10; round += 1) {
+    expect(await trusted.set('release', `${round}`)).toMatchObject({ ok: true });
+    grove.advance(300);
+  }
+});
+
 // g[verify removal.no-take-over] g[verify gossip.suspicion]
 it('a removed leader that lacks its removal remembers the word of it, refuses a takeover, and revokes a standby only with force', async () => {
   const { first, second, informed } = await revokedWithoutProof();

@@ -99,8 +99,8 @@ it('a restored leader that hears nobody says why it refuses changes and machines
   await Promise.all([lost.close(), site.close()]);
   await lost.run('restore', backup, '--replace');
   const office = await restarted(lost);
-  // Ends the wait of 30 s, and publishes nothing.
-  await office.run('set', 'door', 'open', '--accept', 'holding');
+  // On a leader this publishes nothing. It ends the wait of 30 s, but not the guard.
+  await office.run('take-over');
 
   const why = /restored from a backup and has heard no member.*--accept holding/s;
   expect(await office.attempt('set', 'door', 'shut')).toMatchObject({
@@ -119,6 +119,22 @@ it('a restored leader that hears nobody says why it refuses changes and machines
   await office.run('take-over', '--recovery-key', key);
   expect(codesOf(office)).not.toContain('holding');
   await office.run('set', 'door', 'shut');
+});
+
+// g[verify removal.told-alone]
+it('`status` and a dry run say that a leader refuses changes because it was told of its revocation', async () => {
+  const [former, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+  await Promise.all([former.close(), site.close()]);
+  const store = openStore({ directory: former.dataDir });
+  store.keepNotes({ revocationVoices: [site.fingerprint] });
+  store.close();
+  const office = await restarted(former);
+
+  expect((await office.attempt('status')).stderr).toMatch(/revoked it.*refuses changes/s);
+  expect(await office.json('set', 'door', 'shut', '--dry-run')).toMatchObject({
+    guards: [{ code: 'told-removed' }],
+  });
+  await office.run('set', 'door', 'shut', '--accept', 'holding,told-removed');
 });
 
 // i[verify daemon.downgrade-window]
