@@ -131,6 +131,9 @@ class ClaimRelay {
     const { store } = this.#needs.ports;
     const rows = store.replacedPayloads();
     if (standing.role === 'leader') {
+      // The applier has just stored a successor's payload, and the standing follows in a moment. Compared with itself, the
+      // replaced payload would have lost nothing, and its row would be closed.
+      if (rows.some((row) => row.hash === standing.version.hash && isToTell(row))) return;
       if (rows.length > 0) reviewRows(this.#needs, this.#payload(standing), this.#published);
       for (const claim of this.#claims.values()) this.#followRow(standing, claim);
       return;

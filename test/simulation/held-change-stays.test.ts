@@ -37,6 +37,17 @@ const plans: { readonly [title: string]: Plan } = {
     ...at(minute, { do: 'mend' }),
     ...later,
   ],
+  'a leader publishes once more, because its full disk kept the takeover out': [
+    ...at(0, { do: 'standby', node: 1 }),
+    ...at(2 * second, { do: 'full-disk', node: 0, full: true }),
+    ...at(3 * second, { do: 'take-over', node: 1 }),
+    ...at(
+      minute,
+      { do: 'full-disk', node: 0, full: false },
+      { do: 'publish', node: 0, name: 'motd', value: 'lost' },
+    ),
+    ...later,
+  ],
   'a grant was taken back': [
     ...at(0, { do: 'standby', node: 1 }),
     ...at(2 * second, { do: 'partition', parts: [[0]] }),
