@@ -302,6 +302,15 @@ describe('the checker', () => {
     },
   );
 
+  it('wants a lost ok named although nobody read its version', () => {
+    const { breaches: found } = judged((story) => {
+      story.ask(0, { mark: 'mark-9', seq: 2 });
+      story.lead(1, 1);
+      story.end(1);
+    });
+    expect(found).toEqual(['an undone change is not named']);
+  });
+
   it('excuses only what docs/guarantees.md states', () => {
     const page = readFileSync(new URL('../../../docs/guarantees.md', import.meta.url), 'utf8');
     expect(Object.values(exceptionTable).filter((words) => !page.includes(words))).toEqual([]);

@@ -14,7 +14,7 @@ interface Loss extends Step {
 }
 
 export function* judgeLosses(run: Observed): Iterable<Finding> {
-  const losses = lossesOf(run);
+  const losses = [...lossesOf(run), ...unreadLossesOf(run)];
   for (const loss of losses)
     if (loss.cause === null)
       yield breach('a change was undone without a stated cause', loss, describe(run, loss));
@@ -45,6 +45,22 @@ function lossesOf(run: Observed): Loss[] {
     ];
     if (changes.length === 0 || isOlder(to.order, from.order)) return [];
     return { ...step, changes, cause: causeOf(run, from, to, changes) };
+  });
+}
+
+/** A leader's version that was replaced at once may have gone unread. Its `ok` shows that the leader held the write. */
+function unreadLossesOf(run: Observed): Loss[] {
+  return run.all('request').flatMap(({ node, atMs, mark, outcome }) => {
+    if (mark === undefined || outcome !== 'ok' || run.versions.some(({ marks }) => marks.has(mark)))
+      return [];
+    const before = run.reads.findLast(
+      (read) => read.node === node && read.atMs < atMs && run.nodeOf(read.version.leader) === node,
+    );
+    const after = run.readAfter(node, atMs);
+    if (before === undefined || after === undefined || run.wasRestored(node, atMs, after.atMs)) return [];
+    const [from, to, changes] = [before.version, after.version, [mark]];
+    const cause = isOlder(from.order, to.order) ? causeOf(run, from, to, changes) : null;
+    return cause === null ? [] : { atMs: after.atMs, node, from, to, changes, cause };
   });
 }
 
@@ -82,13 +98,6 @@ function causeOfParting(run: Observed, from: Version, to: Version): Exception | 
 /** For a write that is not in force, although no node was seen to step away from it. */
 function causeOfUnseenLoss(run: Observed, write: EntryOf<'request'>, mark: string): Exception | null {
   const holders = run.reads.filter(({ version }) => version.marks.has(mark));
-  const before = run.reads.findLast(({ node, atMs }) => node === write.node && atMs < write.atMs)?.version;
-  const after = run.readAfter(write.node, write.atMs)?.version;
-  // A version that was replaced at once may have gone unread.
-  if (holders.length === 0 && before !== undefined && after !== undefined) {
-    const cause = isOlder(before.order, after.order) ? causeOf(run, before, after, [mark]) : null;
-    if (cause !== null) return cause;
-  }
   const keepers = [write, ...holders].filter(({ node, atMs }) => !run.wasRestored(node, atMs));
   if (keepers.length === 0) return 'a lost disk';
   // Revoked nodes are sent no newer version, so they keep the write.
