@@ -13,6 +13,8 @@ const causes: { readonly [code: string]: string | undefined } = {
 /** The body is read and dropped, because a service logs an error when its client hangs up. These bounds end an endless body. */
 const bodyBytesMax = 1_048_576;
 const bodyMsMax = 1_000;
+/** A health check may run several times a second, and the process for look-ups is costly to start. */
+const lookUpKeptMs = 5_000;
 
 // i[impl app.http]
 /** Messages show the address as it is written, because a value in it may be secret. */
@@ -50,7 +52,7 @@ async function statusOf({ isSecure, ...place }: HttpAddress, signal: AbortSignal
     // Node's shared agent may use a proxy, or keep a connection to a process that no longer listens.
     const request = get({
       ...place,
-      ...byName(place.host, signal),
+      ...byName(place.host, signal, AbortSignal.timeout(lookUpKeptMs)),
       agent: false,
       signal,
       headers: { accept: '*/*', 'user-agent': 'grove' },

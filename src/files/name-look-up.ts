@@ -1,7 +1,7 @@
 /**
  * Looks names up as the system does (`/etc/hosts`, DNS, mDNS), in a child process. The system's call cannot be cancelled, and
  * where name servers are silent it hangs for up to minutes. In this process two such calls would make all other names wait, and one
- * would delay the exit. The child lives only while an answer is awaited.
+ * would delay the exit. The child lives only while an answer is awaited, or a request is about to be repeated.
  */
 import type { ChildProcess } from 'node:child_process';
 import type { LookupFunction } from 'node:net';
@@ -32,10 +32,15 @@ const attemptMs = 2_000;
 
 const waiting = new Set<{ readonly name: string; settle(answer: Answer): void }>();
 let child: ChildProcess | null = null;
+let keptUntil: AbortSignal | undefined;
 
 // t[impl dial.look-up]
 /** The IP addresses of a name. Rejects with an error that has a `code`: the system's, or `ETIMEOUT` once `signal` aborts. */
-export function lookUpName(name: string, signal: AbortSignal): Promise<readonly string[]> {
+export function lookUpName(
+  name: string,
+  signal: AbortSignal,
+  keepUntil?: AbortSignal,
+): Promise<readonly string[]> {
   return new Promise((resolve, reject) => {
     const giveUp = () => asker.settle({ name, code: 'ETIMEOUT' });
     const asker = {
@@ -43,13 +48,17 @@ export function lookUpName(name: string, signal: AbortSignal): Promise<readonly 
       settle: (answer: Answer) => {
         signal.removeEventListener('abort', giveUp);
         waiting.delete(asker);
-        if (waiting.size === 0) endChild();
+        if (waiting.size === 0 && 'addresses' in answer && keepUntil?.aborted === false) keepChild(keepUntil);
+        else if (waiting.size === 0) endChild();
         if ('addresses' in answer) resolve(answer.addresses);
         else reject(Object.assign(new Error(`no address of ${name} was found`), { code: answer.code }));
       },
     };
     if (signal.aborted) return giveUp();
+    keptUntil = undefined;
     child ??= startChild();
+    child.ref();
+    child.channel?.ref();
     waiting.add(asker);
     signal.addEventListener('abort', giveUp);
     // A child that could not start has no channel, and reports why.
@@ -58,10 +67,13 @@ export function lookUpName(name: string, signal: AbortSignal): Promise<readonly 
 }
 
 // t[impl dial.by-name]
-/** The options for a TCP connection or an HTTP request to `host`. The look-up ends when `signal` aborts. */
-export function byName(host: string, signal: AbortSignal) {
+/**
+ * The options for a TCP connection or an HTTP request to `host`. The look-up ends when `signal` aborts. After an answer, its process
+ * waits for further names until `keepUntil` aborts.
+ */
+export function byName(host: string, signal: AbortSignal, keepUntil?: AbortSignal) {
   const lookup: LookupFunction = (name, _options, found) => {
-    lookUpName(name, signal).then(
+    lookUpName(name, signal, keepUntil).then(
       (ips) =>
         found(
           null,
@@ -84,7 +96,9 @@ function startChild(): ChildProcess {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });
   const failAll = (code: string) => {
-    if (child === started) for (const { name, settle } of [...waiting]) settle({ name, code });
+    if (child !== started) return;
+    endChild();
+    for (const { name, settle } of [...waiting]) settle({ name, code });
   };
   started.on('message', (answer: Answer) => {
     for (const { name, settle } of [...waiting]) if (name === answer.name) settle(answer);
@@ -92,6 +106,14 @@ function startChild(): ChildProcess {
   started.on('error', ({ message }) => failAll(`the process for look-ups failed: ${message}`));
   started.on('exit', (code, signal) => failAll(`the process for look-ups ended with ${signal ?? code}`));
   return started;
+}
+
+/** Meanwhile the child does not keep this process from ending. */
+function keepChild(until: AbortSignal): void {
+  child?.unref();
+  child?.channel?.unref();
+  keptUntil = until;
+  until.addEventListener('abort', () => keptUntil === until && endChild(), { once: true });
 }
 
 function endChild(): void {

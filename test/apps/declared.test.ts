@@ -1,4 +1,6 @@
 /** The fields that stand in for shell. Scripts play apt and systemd here; `npm run test:packages -- declared` has the real ones. */
+import type { ChildProcess } from 'node:child_process';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { chmodSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
@@ -302,6 +304,27 @@ it.each<[string, (response: ServerResponse) => void, boolean]>([
   await once(response, 'close');
   expect(response.writableEnded).toBe(isReadWhole);
   expect(await outcome).toEqual({ ok: true, result: 200 });
+});
+
+// t[verify dial.by-name]
+it('confirm.http keeps its process for look-ups between two probes, and replaces one that has ended', async () => {
+  const server = createServer((_, response) => response.end());
+  const started: ChildProcess[] = [];
+  const note = (message: unknown) => started.push((message as { process: ChildProcess }).process);
+  subscribe('child_process', note);
+  onTestFinished(() => {
+    unsubscribe('child_process', note);
+    server.close();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  // Node takes this for a name, and the system knows it without a name server.
+  const address = `http://127.1:${(server.address() as AddressInfo).port}/`;
+  const probe = () => new Promise((done) => probeHttp({ address, values: {}, timeoutMs: 600_000 }, done));
+  const passed = { ok: true, result: 200 };
+  expect([await probe(), await probe(), await probe()]).toEqual([passed, passed, passed]);
+  expect(started).toHaveLength(1);
+  await Promise.all(started.map((one) => one.kill() && once(one, 'exit')));
+  expect(await probe()).toEqual(passed);
 });
 
 async function* parts(count: number) {
