@@ -1,8 +1,10 @@
 /** Says where and in what an aborted trial has failed, from the leader's notes. The trial's `reason` may quote a command, so it is not used. */
-import { problemEntry, shortFingerprint } from '../../protocol/index.ts';
-import type { Member } from '../../protocol/types.ts';
-import type { Setback } from '../trials/bake.ts';
-import type { TrialNotes } from '../trials/trial-notes.ts';
+import { listedAppsOf, problemEntry, shortFingerprint, someOf } from '../../protocol/index.ts';
+import type { Member, Trial } from '../../protocol/types.ts';
+import type { Said } from '../rollouts/member-standing.ts';
+import { mayFollow } from '../rollouts/window-waits.ts';
+import { type Setback, setbacksMax } from '../trials/bake.ts';
+import { type NotedSetback, type TrialNotes, watchedWave } from '../trials/trial-notes.ts';
 import type { AbortedTrial } from './due-news.ts';
 import { appWords } from './find-troubles.ts';
 
@@ -13,25 +15,45 @@ const setbackWords: { readonly [Cause in Setback['cause']]: string } = {
   restart: 'a restart',
 };
 
+/** For the notes of a trial that fails now. Of a member's tried apps, it prefers those whose report fits the setback. */
+export function notedSetbacks(
+  trial: Trial,
+  notes: TrialNotes,
+  reportOf: (fingerprint: string) => Said | undefined,
+): readonly NotedSetback[] {
+  const { setbacks = [] } = watchedWave(notes, trial) ?? {};
+  if (setbacks.length < setbacksMax) return [];
+  const places = [...trial.set, ...trial.unset];
+  return setbacks.map(({ fingerprint, cause }) => {
+    const report = reportOf(fingerprint);
+    const listed = (report && listedAppsOf(report)?.apps) ?? [];
+    const tried = listed.filter((one) => places.some(({ name }) => mayFollow(one, name)));
+    const fitting = tried.filter(({ state, failsChecks, failedChecks }) =>
+      cause === 'failed-check' ? failsChecks || failedChecks : cause !== 'restart' && state !== 'running',
+    );
+    const apps = (fitting.length > 0 ? fitting : tried).map(({ app }) => app);
+    return { trial: trial.id, fingerprint, cause, apps };
+  });
+}
+
 // i[impl notify.aborted]
-/** The notes have these facts only for the last failed trial. Of a setback they know the app only if it still failed at the abort. */
+/** The notes have these facts only for the last failed trial. */
 export function trialFailures(
   id: number,
-  notes: TrialNotes | undefined,
-  members: readonly Member[],
+  { reasons = [], setbacks = [] }: Partial<TrialNotes> = {},
+  members: readonly Member[] = [],
 ): AbortedTrial['failures'] {
-  const reasons = notes?.reasons?.filter(({ trial }) => trial === id) ?? [];
-  const failed = reasons.flatMap(({ fingerprint, trouble }) =>
-    trouble ? [{ fingerprint, cause: appWords(trouble, problemEntry(trouble.code)?.title) }] : [],
+  const failed = reasons.flatMap(({ trial, fingerprint, trouble }) =>
+    trial === id && trouble
+      ? [{ fingerprint, cause: appWords(trouble, problemEntry(trouble.code)?.title) }]
+      : [],
   );
-  const setbacks = notes?.plan?.id === id ? (notes.plan.watched?.setbacks ?? []) : [];
-  const setBack = setbacks.map(({ fingerprint, cause }) => {
-    const app = cause === 'restart' ? undefined : reasons.find((one) => one.fingerprint === fingerprint)?.app;
-    return {
+  const setBack = setbacks
+    .filter(({ trial }) => trial === id)
+    .map(({ fingerprint, cause, apps }) => ({
       fingerprint,
-      cause: app === undefined ? setbackWords[cause] : `${app} (${setbackWords[cause]})`,
-    };
-  });
+      cause: apps.length === 0 ? setbackWords[cause] : `${someOf(apps)} (${setbackWords[cause]})`,
+    }));
   return (failed.length > 0 ? failed : setBack).map(({ fingerprint, cause }) => ({
     label: members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint),
     cause,

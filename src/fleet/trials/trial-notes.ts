@@ -22,6 +22,14 @@ export interface TrialNotes {
   readonly leftOut?: readonly DigestedValue[];
   /** Why members failed in the last aborted trial. The members recover after the abort, so their reports lose the reasons. */
   readonly reasons?: readonly TesterReason[];
+  /** The setbacks that have aborted that trial. Empty if it failed in another way. */
+  readonly setbacks?: readonly NotedSetback[];
+}
+
+export interface NotedSetback extends Pick<Setback, 'fingerprint' | 'cause'> {
+  readonly trial: number;
+  /** A report counts setbacks for the whole member, so these are the apps that may have had it. */
+  readonly apps: readonly string[];
 }
 
 export interface TesterReason extends SealedReason {
