@@ -39,7 +39,7 @@ export {
   paramStateFields,
 } from './definition-schema.ts';
 export { createHookRunner, type HookRunnerOptions } from './hook-runner.ts';
-export { type OpenChangesOptions, openAppChanges } from './journal-directory.ts';
+export { type OpenChangesOptions, openAppChanges, openLedger } from './journal-directory.ts';
 export { type KeptFile, KeptFiles, markOf } from './kept-files.ts';
 export { signalQuietly } from './leftover-processes.ts';
 export { proxyVariables } from './proxy-variables.ts';
@@ -48,7 +48,7 @@ export { ownFiles, type TargetFiles, type WantedFile } from './replace-file.ts';
 export { type ResolvedApp, resolveApp } from './resolve-app.ts';
 export { helperNames } from './rules/index.ts';
 export { isSealedWith, openSecretBox, readSecretKey, secretKeyFileName } from './secret-box.ts';
-export { askShare, sharesOf } from './shares.ts';
+export { askShare, pathsOf, sharesAmong, waitForShares } from './shares.ts';
 export {
   checkAppValue,
   isUnchangedSince,

@@ -225,7 +225,7 @@ function openSeals(directory: string): FileSeals {
  * `APP.json` has all entries as they once were, and each line of `APP.log` the changes of one later write. A line begins with the hash
  * of that `APP.json`, so the lines that a crash leaves beside a newer one do not count.
  */
-function openLedger(directory: string): FileLedger {
+export function openLedger(directory: string): FileLedger {
   const stored = (app: string) => {
     const [path, logPath] = [join(directory, `${app}.json`), join(directory, `${app}.log`)];
     const whole = existsSync(path) ? readFileSync(path) : Buffer.from('[]');

@@ -1,15 +1,11 @@
-/**
- * Network shares and FUSE mounts. When the server of one goes off, every call on its paths waits, perhaps for ever. A synchronous call
- * would stop the whole node, and four asynchronous ones would take all threads that Node has for files. So a path is recognised from the
- * mount table without touching the share, and a task begins only after its shares have answered.
- */
+/** Network shares and FUSE mounts. When the server of one goes off, every call on its paths waits, so they are recognised from the mount table. */
 import { spawn } from 'node:child_process';
 import { lstatSync, readlinkSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { mountTable } from '../files/index.ts';
 import { sharePoints } from './flush-disks.ts';
-import { type AppDefinition, commandsOf } from './rules/index.ts';
+import { type AppDefinition, commandsOf, trustedFilesOf } from './rules/index.ts';
 
 /** As many as Linux follows. */
 const linksMax = 40;
@@ -21,11 +17,23 @@ let points: ReadonlySet<string> | null = null;
 /** By mount point: the question that is still open. So a share that hangs takes one process, however many apps use it. */
 const questions = new Map<string, Promise<string | null>>();
 
+let mayWait = false;
+
+/** For the helper and for workers. They treat a share as any disk, because they must know where its links lead. */
+export function waitForShares(): void {
+  mayWait = true;
+}
+
+function currentPoints(): ReadonlySet<string> {
+  if (points === null) queueMicrotask(() => (points = null));
+  points ??= sharePoints(mayWait ? '' : mountTable());
+  return points;
+}
+
 // i[impl app.share]
 /** Null for a path that enters no share. Otherwise the mount point, and the path with the links before that point resolved. */
 export function shareOf(path: string): { readonly point: string; readonly path: string } | null {
-  if (points === null) queueMicrotask(() => (points = null));
-  points ??= sharePoints(mountTable());
+  const points = currentPoints();
   const names = points.size === 0 ? [] : path.split('/');
   for (let [here, links] = ['/', 0]; names.length > 0 && links < linksMax; ) {
     const next = join(here, names.shift() ?? '');
@@ -40,16 +48,23 @@ export function shareOf(path: string): { readonly point: string; readonly path: 
   return null;
 }
 
-/** The mount points of the shares that hold the app's files, programs or working directories. */
-export function sharesOf(definition: AppDefinition): readonly string[] {
-  const paths = [
+/** The mount points of the shares that these paths enter. A machine without shares does not ask for the paths. */
+export function sharesAmong(paths: () => readonly string[]): readonly string[] {
+  if (currentPoints().size === 0) return [];
+  const absolute = [...new Set(paths())].filter((path) => path.startsWith('/'));
+  return [...new Set(absolute.flatMap((path) => shareOf(path)?.point ?? []))];
+}
+
+/** The app's files, programs and working directories. */
+export function pathsOf(definition: AppDefinition): readonly string[] {
+  return [
     ...definition.render.flatMap(({ target, template_file }) => [target, template_file]),
+    ...trustedFilesOf(definition),
     ...commandsOf(definition).flatMap(([, { command, working_directory }]) => [
       command[0],
       working_directory,
     ]),
-  ];
-  return [...new Set(paths.flatMap((path) => (path?.startsWith('/') && shareOf(path)?.point) || []))];
+  ].flatMap((path) => path ?? []);
 }
 
 /** Resolves with the reason if the share does not answer in time, and from then on at once until it does. */

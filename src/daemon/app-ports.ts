@@ -36,13 +36,9 @@ export function createAppPorts(
   seals?: FileSeals,
   helper?: string,
 ): AppPorts {
-  const runner = createHookRunner({
-    clock: systemClock,
-    environment: process.env,
-    node: fingerprint,
-    // i[impl app.own-node]
-    added: { [dataDirectoryVariable]: resolve(dataDir) },
-  });
+  // i[impl app.own-node]
+  const added = { [dataDirectoryVariable]: resolve(dataDir) };
+  const runner = createHookRunner({ clock: systemClock, environment: process.env, node: fingerprint, added });
   const first = beFirstProcess({ clock: systemClock, log, isOwnChild: runner.owns });
   const kept = new KeptFiles(dataDir, systemClock.now);
   const local = { runner, kept, path: process.env.PATH };
@@ -61,6 +57,7 @@ export function createAppPorts(
     helper,
     fingerprint,
     dataDir,
+    shares: seals && { seals, added },
     warn: (message) => log.warn({}, message),
   });
   return {

@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { appSignersPath, askShare, definitionToJson, sharesOf } from '../apps/index.ts';
+import { appSignersPath, definitionToJson } from '../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
 import {
   createHelperClient,
@@ -16,16 +16,16 @@ import {
   judgeSystemApp,
   NotedOwners,
   offerRequestOf,
+  openShareWorker,
   type Perform,
   performOn,
   portOf,
-  refuseCall,
   requestOf,
   SignedApps,
   UserChanges,
 } from '../helper/index.ts';
 import { type AppsControl, type NodeControl, packageRoot } from '../operator/index.ts';
-import type { AppChanges, DefinitionVerifier, HelperState, Offer, RunningTask } from '../ports/index.ts';
+import type { AppChanges, DefinitionVerifier, FileSeals, HelperState, Offer } from '../ports/index.ts';
 import type { Refusal } from '../protocol/types.ts';
 import { createDefinitionVerifier } from './definition-verifier.ts';
 import { DpkgWatch } from './dpkg-watch.ts';
@@ -40,6 +40,10 @@ export interface SystemAppsOptions {
   readonly fingerprint: string;
   /** Where a node without a helper keeps its records of signed apps. */
   readonly dataDir?: string;
+  /** What the worker for shares must have in common with `local`. Without this or `dataDir`, there is no such worker. */
+  readonly shares?:
+    | { readonly seals: FileSeals; readonly added: { readonly [name: string]: string } }
+    | undefined;
   readonly warn?: (message: string) => void;
 }
 
@@ -63,10 +67,11 @@ export class SystemApps {
   readonly #helper: HelperClient | null;
   readonly #owners: NotedOwners;
   readonly #users: UserChanges;
+  readonly #shares: ReturnType<typeof openShareWorker> | null;
   readonly #usersDirectory: string;
   readonly #isSandboxed = isSandboxed(process.env);
 
-  constructor({ local, helper, fingerprint, dataDir, warn = () => {} }: SystemAppsOptions) {
+  constructor({ local, helper, fingerprint, dataDir, shares, warn = () => {} }: SystemAppsOptions) {
     const own = performOn(local);
     const changed = (silence: string | null) => {
       warn(silence ?? 'the root helper answers again');
@@ -86,19 +91,36 @@ export class SystemApps {
       node: fingerprint,
       environment: process.env,
     });
-    const plain = afterShares(this.#isSandboxed ? inSandbox(own) : own);
+    const here: Perform = (call, hear) =>
+      (call.request.definition.user === undefined ? own : this.#users.perform)(call, hear);
+    this.#shares =
+      dataDir === undefined || shares === undefined
+        ? null
+        : openShareWorker(here, shares.seals, systemClock, {
+            directory: dataDir,
+            usersDirectory: this.#usersDirectory,
+            program: helperProgram(),
+            node: fingerprint,
+            added: shares.added,
+          });
+    const perform = this.#shares?.perform ?? here;
+    const plain = this.#isSandboxed ? inSandbox(perform) : perform;
     this.#signed = new SignedApps({
       directory: join(dataDir ?? this.#usersDirectory, 'signed-apps'),
       environment: process.env,
       owners: this.#owners,
-      perform: this.#users.perform,
+      perform,
       warn,
     });
     this.verifier = createDefinitionVerifier(
       this.#helper?.offer ?? this.#offerHere,
       appSignersPath(process.env),
     );
-    const system = this.#helper?.perform ?? afterShares(this.#performHere);
+    const withoutHelper: Perform = (call, hear) =>
+      call.request.definition.signed === undefined
+        ? perform(call, hear)
+        : this.#signed.take(requestOf(call), null, hear, call.request.readObject);
+    const system = this.#helper?.perform ?? withoutHelper;
     this.changes = portOf((call, hear) =>
       (call.request.definition.user === undefined ? plain : system)(call, hear),
     );
@@ -132,13 +154,8 @@ export class SystemApps {
 
   async close(): Promise<void> {
     this.#helper?.close();
-    await Promise.all([this.#signed.close(), this.#users.close()]);
+    await Promise.all([this.#signed.close(), this.#users.close(), this.#shares?.close()]);
   }
-
-  readonly #performHere: Perform = (call, hear) =>
-    call.request.definition.signed === undefined
-      ? this.#users.perform(call, hear)
-      : this.#signed.take(requestOf(call), null, hear, call.request.readObject);
 
   readonly #offerHere: Perform<Offer> = (offer, hear) => {
     const { app, local } = offer;
@@ -173,31 +190,6 @@ export class SystemApps {
       reason: { code: 'requirements_invalid', message, details: { app, directory } },
     } as const;
   }
-}
-
-// i[impl app.share]
-/** For the calls that this process carries out: one begins when the app's shares have answered, and is refused when one does not. */
-function afterShares(perform: Perform): Perform {
-  return (call, hear) => {
-    // Forgetting an app touches none of its paths.
-    const shares = call.method === 'forget' ? [] : sharesOf(call.request.definition);
-    if (shares.length === 0) return perform(call, hear);
-    let task: RunningTask | undefined;
-    let isWaiting = true;
-    const begin = (refusal?: string) => {
-      if (!isWaiting) return;
-      isWaiting = false;
-      task = refusal === undefined ? perform(call, hear) : refuseCall(hear, refusal);
-    };
-    void Promise.all(shares.map(askShare)).then((reasons) => begin(reasons.find((one) => one !== null)));
-    return {
-      stop: () => (isWaiting ? begin('it was stopped') : task?.stop()),
-      cancel: () => {
-        isWaiting = false;
-        task?.cancel();
-      },
-    };
-  };
 }
 
 function userOf(apps: AppsControl, app: string): string | undefined {

@@ -9,7 +9,6 @@ export {
   performOn,
   portOf,
   problemOf,
-  refuseCall,
 } from './calls.ts';
 export { Helper, helperDirectoryDefault } from './helper.ts';
 export { createHelperClient, type HelperClient, helperAnswers } from './helper-client.ts';
@@ -25,6 +24,7 @@ export { offerRequestOf, requestOf } from './node-requests.ts';
 export { NotedOwners } from './noted-owners.ts';
 export { systemCopiesAt } from './owners-copies.ts';
 export { systemFilesAt } from './owners-files.ts';
+export { openShareWorker } from './share-worker.ts';
 export { isSetAside, SignedApps } from './signed-apps.ts';
 export { untrustedPath } from './trusted-paths.ts';
 export { judgeSystemApp, UserChanges } from './user-changes.ts';

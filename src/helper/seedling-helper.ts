@@ -9,6 +9,7 @@
 import { createServer, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
+import { waitForShares } from '../apps/index.ts';
 import { keepHeapSmall } from '../heap/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { printable } from '../protocol/index.ts';
@@ -16,6 +17,7 @@ import { Helper, helperDirectoryDefault } from './helper.ts';
 import { systemAppsDirectory } from './installed-apps.ts';
 import { copiesOption, serveCopyOrders } from './owners-copies.ts';
 import { fileOption, serveFileOrder } from './owners-files.ts';
+import { shareOption, workOnShares } from './share-worker.ts';
 import { readSiteProxy } from './site-proxy.ts';
 import { idleMsDefault, work, workerOption } from './user-changes.ts';
 
@@ -78,11 +80,12 @@ function serve(): void {
 }
 
 keepHeapSmall();
+waitForShares();
 const [option, ...words] = process.argv.slice(2);
-if (option === workerOption) {
+if (option === workerOption || option === shareOption) {
   // A stop of the service reaches the worker as the end of its stream, and it then puts unchecked files back.
   for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.on(signal, () => {});
-  await work(words, { clock, environment, warn });
+  await (option === shareOption ? workOnShares : work)(words, { clock, environment, warn });
   process.exit(0);
 } else if (option === fileOption) serveFileOrder(words);
 else if (option === copiesOption) serveCopyOrders(words);

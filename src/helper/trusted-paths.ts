@@ -5,7 +5,7 @@
 
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
-import { pathsOfCommand, sharesOf, withoutLinks } from '../apps/index.ts';
+import { pathsOf, pathsOfCommand, sharesAmong, withoutLinks } from '../apps/index.ts';
 import type { AppDefinition, AppRender } from '../apps/rules/app-types.ts';
 import {
   chownPrepare,
@@ -44,7 +44,9 @@ export function untrustedPart(
   occasion: Occasion = { is: 'other', noted: [] },
 ): string | null {
   // i[impl app.share]
-  if (occasion.is === 'advance' && sharesOf(definition).length > 0) return null;
+  const words = commandsOf(definition).flatMap(([, { command }]) => command);
+  if (occasion.is === 'advance' && sharesAmong(() => [...pathsOf(definition), ...words]).length > 0)
+    return null;
   const users = [...ownUsers(), account.uid];
   forgetAccounts();
   const problems = [

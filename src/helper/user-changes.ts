@@ -18,7 +18,7 @@ import {
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 import { fileReason, userName } from '../files/index.ts';
 import { helperThreadFlag } from '../heap/index.ts';
-import type { Clock } from '../ports/index.ts';
+import type { Clock, FileSeals } from '../ports/index.ts';
 import { assert } from '../protocol/index.ts';
 import { type Account, accountOf, becomeUser, findAccount, groupsOf, noAccount } from './accounts.ts';
 import { createCaller, serveCalls } from './call-stream.ts';
@@ -56,7 +56,7 @@ interface Worker {
 /** Longer than the usual minute between health checks, because starting a process costs far more than a check. */
 export const idleMsDefault = 90_000;
 export const workerOption = '--worker';
-const workerDescriptor = 3;
+export const workerDescriptor = 3;
 
 export class UserChanges {
   readonly #options: UserChangesOptions;
@@ -218,15 +218,21 @@ export function judgeSystemApp(
 export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' | 'node' | 'environment'> {
   /** The helper's program. A worker needs none: only root hands files to other users. */
   readonly program?: string;
+  /** Further variables for every command. */
+  readonly added?: { readonly [name: string]: string };
+  /** Default: in `directory`. */
+  readonly seals?: FileSeals;
   readonly clock: Clock;
   readonly warn: (message: string) => void;
 }
 
 /** The same implementation of the port as inside a node, with its state in `directory`. */
-export function openOwnChanges({ directory, node, environment, program, clock, warn }: OwnChangesOptions) {
-  const runner = createHookRunner({ clock, environment, node });
+export function openOwnChanges(options: OwnChangesOptions) {
+  const { directory, node, environment, program, added = {}, seals, clock, warn } = options;
+  const runner = createHookRunner({ clock, environment, node, added });
   const changes: ClosableChanges = openAppChanges({
     directory,
+    ...(seals === undefined ? {} : { seals }),
     runner,
     kept: new KeptFiles(directory, clock.now),
     now: clock.now,

@@ -6,6 +6,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
@@ -45,19 +46,21 @@ async function setUp() {
   const node = await start();
   await node.ask('init', '--label', 'pi');
   const read = (path: string) => (existsSync(at(path)) ? readFileSync(at(path), 'utf8') : '');
-  return { at, read, start, write, deploy, node };
+  return { at, key, read, start, write, deploy, node };
 }
 
 // i[verify app.mode-not-kept] t[verify identity.group-volume]
 it('files on FAT run on_change once for each change and at no start, and other disks still get their modes', async () => {
   const { at, read, start, deploy, node: first } = await setUp();
   await bindDirectory(at('card'), at('boot'), likeFat);
-  writeFileSync(at('overlay'), 'one');
+  mkdirSync(at('firmware/wifi'), { recursive: true });
+  for (const name of ['overlay', 'firmware/wifi/old', 'firmware/wifi/kept']) writeFileSync(at(name), 'one');
   const app = (text: string, mode: string) => ({
     app: 'boot',
     render: [
       { target: at('boot/config.txt'), template: text, mode: '644', check: ['cat', '{{file}}'] },
-      { target: at('boot/overlay'), source: 'overlay' },
+      { target: at('boot/overlay'), source: 'overlay', owner: 'root' },
+      { target: `${at('boot/firmware')}/`, source: 'firmware/' },
       { target: at('rendered'), template: 'one', mode },
       { target: at('carried'), source: 'overlay', mode },
     ],
@@ -68,14 +71,16 @@ it('files on FAT run on_change once for each change and at no start, and other d
   await first.stop();
   const node = await start();
   await node.ask('rollout', '--wait');
-  expect(await node.ask('apps', 'diff', 'boot')).toMatchObject({ files: Array(4).fill({ state: 'same' }) });
+  expect(await node.ask('apps', 'diff', 'boot')).toMatchObject({ files: Array(5).fill({ state: 'same' }) });
   expect(read('runs')).toBe('x');
+  rmSync(at('firmware/wifi/old'));
   await deploy(node, app('two', '600'));
+  expect(readdirSync(at('card/firmware/wifi'))).toEqual(['kept']);
   const modes = () => ['rendered', 'carried'].map((name) => statSync(at(name)).mode & 0o777);
   expect([read('runs'), read('card/config.txt'), modes()]).toEqual(['xx', 'two', [0o600, 0o600]]);
   for (const name of ['rendered', 'carried']) chmodSync(at(name), 0o644);
   await expect.poll(modes, patiently).toEqual([0o600, 0o600]);
-  expect(readdirSync(at('card')).sort()).toEqual(['config.txt', 'overlay']);
+  expect(readdirSync(at('card')).sort()).toEqual(['config.txt', 'firmware', 'overlay']);
   // This node has used every kind of file that apps keep.
   expect(readdirSync(node.dataDir).filter((name) => !isOwnName(name))).toEqual([]);
 });
@@ -111,6 +116,55 @@ it('a node starts, serves its other apps and stops while the share of six apps h
   await expect
     .poll(() => ['a', 'menus/e', 'f'].map((name) => read(`server/${name}`)), patiently)
     .toEqual(['two', 'two', 'two']);
+});
+
+// i[verify app.share]
+it('a node goes on, and stops, when the server of a share goes off in the middle of a change', async () => {
+  const { at, key, read, start, write, deploy, node: first } = await setUp();
+  const server = await bindDirectory(at('server'), at('share'));
+  const app = (name: string, file: object) => ({
+    app: name,
+    params: [{ name: 'text' }],
+    follow: { text: name },
+    render: [{ template: '{{text}}', ...file }],
+  });
+  const switchOff = ['sh', '-c', `if rm "$0"; then kill -STOP ${server.pid}; touch "$0.done"; fi`, at('off')];
+  for (const name of ['menu', 'zone']) await first.ask('set', name, 'one');
+  await first.ask('apps', 'apply', write(app('zone', { target: at('zone') })));
+  await deploy(first, app('menu', { target: at('share/menu'), check: [...switchOff, '{{file}}'] }));
+  writeFileSync(at('off'), '');
+  await first.ask('set', 'menu', 'two');
+  await expect.poll(() => existsSync(at('off.done')), patiently).toBe(true);
+  await first.ask('set', 'zone', 'two');
+  await expect.poll(() => read('zone'), patiently).toBe('two');
+  expect(await first.stop()).toEqual({ code: 0, signal: null });
+  server.kill('SIGCONT');
+  const second = await start();
+  await expect.poll(() => read('server/menu'), patiently).toBe('two');
+  // The file's seal has outlived the worker, so the node knew the old content as its own.
+  expect(existsSync(join(second.dataDir, 'overwritten/menu'))).toBe(false);
+
+  // The next release names no share, and drops the file there.
+  server.kill('SIGSTOP');
+  const moved = write({ user: 'root', confirm: false, ...app('menu', { target: at('menu') }) });
+  await second.ask('apps', 'sign', moved, '--key', key.file);
+  await second.ask('set', 'app-menu', '--kind', 'app', '--file', moved, '--on', 'pi');
+  await second.stop();
+  await (await start()).ask('set', 'zone', 'three');
+  await expect.poll(() => read('zone'), patiently).toBe('three');
+  server.kill('SIGCONT');
+  await expect.poll(() => [read('menu'), read('server/menu')], patiently).toEqual(['two', '']);
+});
+
+// g[verify signed.dropped-files]
+it('a file on a share stays when the next release names it through a link there', async () => {
+  const { at, read, deploy, node } = await setUp();
+  await bindDirectory(at('server'), at('share'));
+  mkdirSync(at('share/menus'));
+  symlinkSync('menus', at('share/link'));
+  for (const target of ['share/menus/menu', 'share/link/menu'])
+    await deploy(node, { app: 'menu', render: [{ target: at(target), template: 'soup' }] });
+  expect(read('server/menus/menu')).toBe('soup');
 });
 
 // t[verify listen.dialable]

@@ -1,0 +1,164 @@
+/**
+ * Keeps the tasks of apps on network shares out of the node's process. A server can go off at any moment. A synchronous call on its paths
+ * would then stop the node, four asynchronous ones would take all threads that Node has for files, and one would keep the node from ending.
+ * So a worker carries these tasks out, with the node's rights and in its data directory.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { Socket } from 'node:net';
+import { dirname, join, resolve } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { askShare, openLedger, pathsOf, sharesAmong } from '../apps/index.ts';
+import { commandsOf } from '../apps/rules/index.ts';
+import { helperThreadFlag } from '../heap/index.ts';
+import type { AppFileRow, Clock, FileSeals, RunningTask } from '../ports/index.ts';
+import { createCaller, serveCalls } from './call-stream.ts';
+import { type Answer, type Call, type Perform, refuseCall, withReader } from './calls.ts';
+import { NotedOwners } from './noted-owners.ts';
+import { type OwnChangesOptions, openOwnChanges, UserChanges, workerDescriptor } from './user-changes.ts';
+
+export const shareOption = '--shares';
+/** A worker that needs longer to end is taken to wait for a share. The next start recovers its tasks from the journal. */
+const closeMsMax = 5_000;
+
+interface Setup extends Pick<OwnChangesOptions, 'directory' | 'node' | 'added'> {
+  readonly program: string;
+  readonly usersDirectory: string;
+}
+
+/** The seals are in the node's database. So a call brings those of its app, and an answer those that were saved since the last one. */
+type SealedCall = Call & { readonly seals: readonly AppFileRow[] };
+type SealedAnswer = Answer & { readonly saved?: readonly (readonly [app: string, file: AppFileRow])[] };
+
+// i[impl app.share]
+/** `here` carries out the calls of apps that use no share. */
+export function openShareWorker(here: Perform, seals: FileSeals, clock: Clock, setup: Setup) {
+  const ledger = openLedger(join(setup.directory, 'ledger'));
+  /** An app stays with the worker, which keeps its tasks in their order. */
+  const apps = new Set<string>();
+  let child: ChildProcess | undefined;
+  const caller = createCaller({
+    open() {
+      const words = [shareOption, JSON.stringify({ ...setup, directory: resolve(setup.directory) })];
+      child = spawn(process.execPath, [helperThreadFlag, setup.program, ...words], {
+        stdio: ['ignore', 'pipe', 'inherit', 'pipe'],
+      });
+      child.stdout?.resume();
+      const stream = child.stdio[workerDescriptor] as Duplex;
+      child.on('error', (error) => stream.destroy(error));
+      return stream;
+    },
+    closed: () => ({ type: 'lost', message: 'the process that works on shares ended: the log says why' }),
+    endsWhenIdle: false,
+  });
+  const inWorker: Perform = (call, hear) =>
+    caller.call(
+      { ...call, seals: orNone(() => seals.files(call.request.definition.name)) } satisfies SealedCall,
+      ({ saved = [], ...answer }: SealedAnswer) => {
+        orNone(() => saved.map(([app, file]) => seals.saveFile(app, file)));
+        return hear(answer);
+      },
+      call.request.readObject,
+    );
+  const perform: Perform = (call, hear) => {
+    const { definition } = call.request;
+    const { name } = definition;
+    // Forgetting an app touches none of its paths.
+    if (call.method === 'forget') return (apps.has(name) ? inWorker : here)(call, hear);
+    // The ledger has the files that the definition has dropped.
+    const needed = sharesAmong(() => [...pathsOf(definition), ...directoriesOf(() => ledger.read(name))]);
+    // A task may look at these, but can succeed without them: a command may be the one that unmounts the share.
+    const named = sharesAmong(() => [
+      ...commandsOf(definition).flatMap(([, { command }]) => command),
+      ...directoriesOf(() => seals.files(name)),
+    ]);
+    if (needed.length + named.length > 0) apps.add(name);
+    return (apps.has(name) ? afterAnswers(needed, inWorker) : here)(call, hear);
+  };
+  async function close(): Promise<void> {
+    caller.close();
+    // The pipe ends with the worker. Not `exit`: as process 1 of a container, the node may reap the child before Node does.
+    const stream = child?.stdout;
+    if (stream?.destroyed !== false) return;
+    const timer = clock.setTimeout(() => {
+      child?.kill('SIGKILL');
+      child?.unref();
+      for (const pipe of child?.stdio ?? []) pipe?.destroy();
+    }, closeMsMax);
+    await new Promise((closed) => stream.once('close', closed));
+    clock.clearTimeout(timer);
+  }
+  return { perform, close };
+}
+
+/** A call begins when the shares have answered. So an app on a silent share fails visibly, and does not hold up the worker. */
+function afterAnswers(shares: readonly string[], perform: Perform): Perform {
+  return (call, hear) => {
+    let task: RunningTask | undefined;
+    let isWaiting = true;
+    const begin = (refusal?: string) => {
+      if (!isWaiting) return;
+      isWaiting = false;
+      task = refusal === undefined ? perform(call, hear) : refuseCall(hear, refusal);
+    };
+    void Promise.all(shares.map(askShare)).then((reasons) => begin(reasons.find((one) => one !== null)));
+    return {
+      stop: () => (isWaiting ? begin('it was stopped') : task?.stop()),
+      cancel: () => {
+        isWaiting = false;
+        task?.cancel();
+      },
+    };
+  };
+}
+
+/** A source may have thousands of files in a few directories. */
+function directoriesOf(files: () => readonly { readonly target: string }[]): readonly string[] {
+  return orNone(files).map(({ target }) => dirname(target));
+}
+
+function orNone<Item>(useNotes: () => readonly Item[]): readonly Item[] {
+  try {
+    return useNotes();
+  } catch {
+    // As within a task, a failure of the seals or the ledger stops no change: a file without a note is only read again.
+    return [];
+  }
+}
+
+/** The worker: serves the node until the node closes the stream. */
+export async function workOnShares(
+  [text = '']: readonly string[],
+  parts: Pick<OwnChangesOptions, 'clock' | 'environment' | 'warn'>,
+): Promise<void> {
+  const options = { ...parts, ...(JSON.parse(text) as Setup) };
+  const brought = new Map<string, readonly AppFileRow[]>();
+  const saved: [string, AppFileRow][] = [];
+  const keep = (app: string, file: AppFileRow) =>
+    brought.set(app, [...(brought.get(app) ?? []).filter(({ target }) => target !== file.target), file]);
+  const seals: FileSeals = {
+    files: (app) => brought.get(app) ?? [],
+    saveFile(app, file) {
+      keep(app, file);
+      saved.push([app, file]);
+    },
+  };
+  const own = openOwnChanges({ ...options, seals });
+  const owners = new NotedOwners(options.directory);
+  const users = new UserChanges({ ...options, own: own.perform, owners, directory: options.usersDirectory });
+  const stream = new Socket({ fd: workerDescriptor });
+  serveCalls(
+    stream,
+    (line, hear, readObject) => {
+      const { seals: files, ...call } = line as SealedCall;
+      const { name, user } = call.request.definition;
+      brought.set(name, files);
+      for (const [app, file] of saved) keep(app, file);
+      return (user === undefined ? own : users).perform(withReader(call, readObject), (answer) =>
+        hear({ ...answer, saved: saved.splice(0) } as SealedAnswer),
+      );
+    },
+    parts.warn,
+  );
+  await new Promise((closed) => stream.once('close', closed));
+  await Promise.all([users.close(), own.close()]);
+}
