@@ -50,7 +50,7 @@ export function stopChild(
   enqueue.stopChild(id);
 }
 
-/** A node that gives up logs the last failure at once, and stops that child only when it begins again. */
+/** Prevents a second log line: a node that gives up logs the failure at once, but stops the failed child only when it begins again. */
 const logged = new WeakSet<AnyActorRef>();
 
 export function logIfFailed(enqueue: Queue, parent: AnyActorRef, id: string, name = id): void {
@@ -77,7 +77,7 @@ export function actorFailure(actor: string, thrown: unknown): ActorFailure {
 
 /**
  * A stack begins with the message, whose lines may look like frames, and a library may append the error's cause. So only the frames
- * directly behind the message count. If the message was changed after the stack was taken, its end is unknown, and none counts.
+ * directly behind the message count. If the message was changed after the stack was taken, its end is unknown: return no frames.
  */
 function framesOf(error: Error): readonly string[] {
   const [stack, message] = [String(error.stack), String(error.message)];

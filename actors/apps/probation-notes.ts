@@ -28,7 +28,7 @@ export interface ProbationNotes {
   startingUntilMs?: number;
   /** systemd's invocation id of the unit's start. It is provisional while only extra probes have seen it. */
   unitStart?: { readonly invocation: string; readonly isProvisional: boolean };
-  /** With an implied `for`: the end of `within` confirms the change. */
+  /** Only with an implied `for`: true if the change is to be confirmed when `within` ends. */
   passesAtEnd?: boolean;
 }
 
@@ -87,7 +87,7 @@ export function noteProbe(
 /**
  * Records the start of the unit that a passing health check saw, and returns whether the unit has restarted during the probation.
  * The probe then counts as failed, and so do all later ones, because the notes keep the earlier start. Two restarts are excused: while
- * the service was still starting, and of a unit that another app restarts too. The notes then take the new start, and `for` begins again.
+ * the service was still starting, and of a unit that another app restarts too. The new start is then recorded, and `for` begins again.
  */
 export function noteUnitStart(
   probation: ProbationNotes,

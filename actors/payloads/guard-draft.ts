@@ -64,7 +64,7 @@ export function guardDraft(
   };
 }
 
-/** Objects if the grove may have gone on without this leader. A takeover begins a new line, and the supervisor has its rules. */
+/** Raises a guard if the members may have newer versions or another leader. A takeover is exempt: the supervisor checks it. */
 function guardLeadership(
   needs: GuardNeeds,
   { change }: Guarded,

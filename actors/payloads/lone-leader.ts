@@ -1,5 +1,5 @@
 /**
- * Tells when a leader has reason to think that the grove went on without it. Its `ok` would then be a wrong result.
+ * Detects that the members may have newer versions than this leader, or another leader. Its `ok` would then be a wrong result.
  *
  * A restored leader may lack versions that only the members have. Its own next versions use their numbers again, and one side's changes
  * replace the other's when they meet. A former leader that was revoked reaches nobody. Neither node has proof, so both refusals are guards.
@@ -29,7 +29,7 @@ export function endHolding(store: CompleteStore): void {
   if (awaitsGreeting(rollCall)) store.keepNotes({ rollCall: { ...rollCall, isHoldingOver: true } });
 }
 
-/** Returns the function that hears each greeting. It stores the first one of a member, so that a restart does not bring the guard back. */
+/** Returns the function that hears each greeting. The first greeting by any member ends the guard `holding`, also across restarts. */
 export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'>) {
   let isDone = false;
   return (fingerprint: string): void => {
@@ -37,7 +37,7 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
     whenStoreFails(
       () => {
         const { rollCall } = store.notes();
-        // A former member is let in for a hello too.
+        // A former member can send a hello too, which must not end the guard.
         if (awaitsGreeting(rollCall) && rollCall.counts[fingerprint] === undefined) return;
         endHolding(store);
         isDone = true;
@@ -48,7 +48,7 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
 }
 
 // g[impl removal.told-alone]
-/** Members greet a removed node too, and keep its link for a moment. They are then ahead of it, so their links do not count. */
+/** Members greet a removed node too, and keep its link for a moment. Their version is then newer, so they do not count as followers. */
 export function isFollowed(notices: Readonly<Notices>): boolean {
   return greetedMembers(notices).some(({ ahead }) => !isAhead(notices.supervisor, ahead));
 }

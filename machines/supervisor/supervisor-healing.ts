@@ -25,7 +25,7 @@ const rereadsMax = 2;
 export function mayHaveLostVersion(context: SupervisorContext, actorId: string): boolean {
   if (!mayReread(context)) return false;
   if (actorId !== 'applier') return actorId === 'publisher';
-  // With more peers the version comes again by itself, and after a reread each of them would bring it.
+  // With several peers, another peer delivers the version anyway, and a reread would make every peer send it again.
   return greetedPeerCount(context) <= 1;
 }
 

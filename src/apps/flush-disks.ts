@@ -51,7 +51,7 @@ export function localMountPoints(table: string): readonly string[] {
   return [...paths.values()].slice(0, fileSystemsMax);
 }
 
-/** The mounts that may wait for a server. A look into an automount that is not mounted yet makes it dial one. */
+/** The mounts that may wait for a server. Automounts count too, because the first access may connect to a server. */
 export function sharePoints(table: string): ReadonlySet<string> {
   const waiting = [...visibleMounts(table).values()].filter(
     ({ mayHang, type }) => mayHang || type === 'autofs',

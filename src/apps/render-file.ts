@@ -219,7 +219,7 @@ function modeOf({ mode, owner }: Made, otherwise: number): number {
 // i[impl app.mode-not-kept]
 /**
  * The wanted mode, or the file's present one if a write could not change that, as on FAT.
- * Each such write would run the app's commands again, and one of those may be a reboot.
+ * A useless write would run the app's commands again, and a command may reboot the machine.
  */
 async function possibleMode(
   { render, known }: RenderRequest,
@@ -235,7 +235,7 @@ async function possibleMode(
   const probe = { path, knownSeal: null, keep: async () => '' };
   const written = await files.replace({ ...probe, bytes: Buffer.alloc(0), mode, modeWhenNew: mode });
   await files.remove(probe);
-  // Where no file can be made, the last write of this definition shows it.
+  // If the probe file cannot be created, assume that the mode stays if this definition was already written.
   const stays = written.ok
     ? modeInSeal(written.result.seal) === held.mode
     : known?.madeFrom === made.madeFrom;

@@ -1,4 +1,4 @@
-/** Network shares and FUSE mounts. When the server of one goes off, every call on its paths waits, so they are recognised from the mount table. */
+/** Network shares and FUSE mounts. Every call on a share blocks while its server is off, so shares are recognised from the mount table. */
 import { spawn } from 'node:child_process';
 import { lstatSync, readlinkSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -67,7 +67,7 @@ export function pathsOf(definition: AppDefinition): readonly string[] {
   ].flatMap((path) => path ?? []);
 }
 
-/** Resolves with the reason if the share does not answer in time, and from then on at once until it does. */
+/** Resolves with null if the share answers in time, else with an error text. That text is cached until the share answers. */
 export function askShare(point: string): Promise<string | null> {
   const question =
     questions.get(point) ??

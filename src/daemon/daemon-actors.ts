@@ -44,7 +44,7 @@ interface ActorRow {
   problems(actor: AnyActorRef | undefined): readonly Problem[];
 }
 
-/** By name, which none of the supervisor's own children may have. */
+/** The daemon's actors by name. The type forbids the names of the supervisor's own children. */
 type ActorRows = { readonly [name: string]: ActorRow } & { readonly [Name in ChildName]?: never };
 
 // i[impl daemon.actors]

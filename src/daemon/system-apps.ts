@@ -40,7 +40,7 @@ export interface SystemAppsOptions {
   readonly fingerprint: string;
   /** Where a node without a helper keeps its records of signed apps. */
   readonly dataDir?: string;
-  /** What the worker for shares must have in common with `local`. Without this or `dataDir`, there is no such worker. */
+  /** The worker for network shares must use the same values as `local`. It runs only if both this and `dataDir` are set. */
   readonly shares?:
     | { readonly seals: FileSeals; readonly added: { readonly [name: string]: string } }
     | undefined;

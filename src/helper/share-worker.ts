@@ -1,7 +1,7 @@
 /**
- * Keeps the tasks of apps on network shares out of the node's process. A server can go off at any moment. A synchronous call on its paths
- * would then stop the node, four asynchronous ones would take all threads that Node has for files, and one would keep the node from ending.
- * So a worker carries these tasks out, with the node's rights and in its data directory.
+ * Keeps the tasks of apps on network shares out of the node's process. A server can go off at any moment. Calls on its paths then block.
+ * A synchronous call would freeze the node. An asynchronous call would keep the process from exiting, and four would fill Node's
+ * thread pool. So a worker process runs these tasks, with the node's rights and in its data directory.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
@@ -17,7 +17,7 @@ import { NotedOwners } from './noted-owners.ts';
 import { type OwnChangesOptions, openOwnChanges, UserChanges, workerDescriptor } from './user-changes.ts';
 
 export const shareOption = '--shares';
-/** A worker that needs longer to end is taken to wait for a share. The next start recovers its tasks from the journal. */
+/** A worker that needs longer to exit is assumed to be blocked on a share. The next start recovers its tasks from the journal. */
 const closeMsMax = 5_000;
 
 interface Setup extends Pick<OwnChangesOptions, 'directory' | 'node' | 'added'> {
@@ -25,7 +25,7 @@ interface Setup extends Pick<OwnChangesOptions, 'directory' | 'node' | 'added'> 
   readonly usersDirectory: string;
 }
 
-/** The seals are in the node's database. So a call brings those of its app, and an answer those that were saved since the last one. */
+/** The seals are in the node's database. So a call carries its app's seals, and an answer carries the seals saved since the last answer. */
 type SealedCall = Call & { readonly seals: readonly AppFileRow[] };
 type SealedAnswer = Answer & { readonly saved?: readonly (readonly [app: string, file: AppFileRow])[] };
 
@@ -66,7 +66,7 @@ export function openShareWorker(here: Perform, seals: FileSeals, clock: Clock, s
     if (call.method === 'forget') return (apps.has(name) ? inWorker : here)(call, hear);
     // The ledger has the files that the definition has dropped.
     const needed = sharesAmong(() => [...pathsOf(definition), ...directoriesOf(() => ledger.read(name))]);
-    // A task may look at these, but can succeed without them: a command may be the one that unmounts the share.
+    // A task may access these shares, but can succeed without them: for example, its command may unmount the share.
     const named = sharesAmong(() => [
       ...commandsOf(definition).flatMap(([, { command }]) => command),
       ...directoriesOf(() => seals.files(name)),

@@ -24,7 +24,7 @@ export const recordsKept = 4_096;
 export const pastBytesMax = 524_288;
 /** Failures of each kind that are kept beside the newest records. */
 export const failuresKept = 32;
-/** Records that are kept from the start of the last publish on: in all, and of those before the version was verified. */
+/** How many records are kept since the start of the last publish: in total, and from before its version was verified. */
 export const publishRecordsMax = 1_000;
 export const publishLeadRecordsMax = 100;
 /** Records count as part of a publish for this long after its version was verified. */

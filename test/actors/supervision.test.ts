@@ -441,7 +441,7 @@ describe('a node whose actors fail time and again', () => {
   });
 
   // g[verify membership.failure-logged]
-  it('logs the failure at which it gives up, and not again when it begins again', async () => {
+  it('logs the failure that makes the node give up only once, also after beginning again', async () => {
     const [node] = (await grove.formed(1)) as [TestNode];
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {});
     onTestFinished(() => warn.mockRestore());

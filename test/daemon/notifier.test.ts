@@ -31,7 +31,7 @@ it('posts only the text, with the user and the password of the URL, and follows 
 });
 
 // i[verify notify.post]
-it('reads a `%` that begins no escape in the password as itself', async () => {
+it('keeps a `%` in the password that is not a percent escape', async () => {
   const receiver = await startReceiver();
   const url = receiver.url.replace('//', '//ana:100%s@f%65%@');
   expect(await postMessage(url, 'kia ora', new AbortController().signal)).toBeNull();

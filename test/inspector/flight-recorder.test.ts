@@ -179,7 +179,7 @@ describe('the past that a page gets', () => {
     records.flatMap((one) => (one.kind === 'event' ? one.event.type : one.kind === 'gap' ? 'gap' : []));
 
   // w[verify view.past]
-  it('has what came before and after the last publish, once, and a gap only where records are missing', () => {
+  it('lists each record before and after the last publish once, and a gap only for missing records', () => {
     vi.useFakeTimers({ toFake: ['Date'] });
     onTestFinished(() => void vi.useRealTimers());
     const { actor, recorder } = record();

@@ -26,7 +26,7 @@ it.each([
   },
 );
 
-it('keeps no frames if the message no longer shows where they begin', () => {
+it('keeps no stack frames if the message was changed after the stack was taken', () => {
   const thrown = new Error(likeFrames);
   expect(thrown.stack).toContain(secret);
   thrown.message = 'replaced';

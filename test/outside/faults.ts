@@ -10,7 +10,7 @@ import { type Chance, nowMs, until } from './time.ts';
 const hourMs = 3_600_000;
 const skewsMs = [0, 20_000, -20_000, hourMs, -hourMs, 720 * hourMs, -720 * hourMs] as const;
 
-/** A fault resolves when it has ended. It does nothing if the grove has no node to which it applies. */
+/** Each function resolves when its fault has ended. It does nothing if no node is suitable for the fault. */
 const faultTable = {
   kill: (faults, chance) => faults.crash(faults.victim(chance), chance.milliseconds(0, 6)),
   pause: (faults, chance) =>
@@ -167,7 +167,7 @@ export class Faults {
     });
   }
 
-  /** The node returns from its backup: among all, alone, or with up to two members that have missed the last seconds. */
+  /** Restores the node from its backup. It then reaches all nodes, no node, or up to two members that have missed the last seconds. */
   restore(chance: Chance, victim: RealNode | undefined): Promise<void> {
     return this.harm(victim, 'restore', async (node) => {
       const company = chance.of(['all', 'nobody', 'stale', 'stale']);

@@ -26,7 +26,7 @@ export type Observation =
       readonly undone: readonly string[];
     }
   | { readonly kind: 'fork'; readonly seq: number }
-  /** A call of a watcher of `name` and a second param. Every write gives both the same value. */
+  /** A call of a watcher of `name` and a second param. Every write sets both params to the same value. */
   | { readonly kind: 'watched'; readonly name: string; readonly values: readonly (string | null)[] };
 
 /** What the test does to a node. */

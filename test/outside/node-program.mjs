@@ -15,7 +15,7 @@ const { startNode } = await import(
   new URL('../../dist/src/daemon/bundled/start-node.js', import.meta.url).href
 );
 const node = await startNode({ dataDir, listen: [address], tcp: false });
-/** Reads follow each other, so that their order is known. */
+/** Reads run one at a time, so that their order is known. */
 let reading = Promise.resolve();
 let lastSignature = '';
 let lastParams = '';
@@ -66,7 +66,7 @@ async function read() {
   return signed;
 }
 
-/** Reads the params, and a leader's verdicts. They count only if the version is the same before and after. */
+/** Reads the params, and a leader's verdicts. The result is dropped if the version has changed meanwhile. */
 async function look() {
   const signed = await read();
   if (signed === null) return;

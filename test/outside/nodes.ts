@@ -1,4 +1,4 @@
-/** Five real nodes, each a process with an address and a small disk of its own. All that they are asked and say is recorded. */
+/** Five real nodes, each a process with an address and a small disk of its own. All requests and answers are recorded. */
 import { type ChildProcess, execFile, execFileSync, fork } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';

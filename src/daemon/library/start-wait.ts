@@ -1,7 +1,7 @@
 /**
  * The wait after a node's start, before a list of watched values is first called.
  *
- * A program that ends on its stored values takes its node with it, before the node can hear of better ones. That would repeat at every
+ * If the stored values crash the program, its embedded node ends too, before it can receive corrected values. That would repeat at every
  * start. So the node first catches up with a peer. The wait is bounded, because a program must also start without a network.
  */
 import { type NodeSystem, whenStoreFails } from '../../../actors/index.ts';
@@ -59,8 +59,8 @@ function isCurrent({ supervisor }: NodeSystem): boolean {
 
 // g[impl trial.watchers]
 /**
- * The tried value may have caused the last crash, and may cause the next at the first call. So a member takes the whole wait, in which its
- * report reaches the trial and an abort can come back. A leader that tries the value itself sees when its crash has been counted.
+ * The value on trial may have caused the last crash, and may crash the program again at the first call. So a member waits the full time,
+ * in which its report can reach the leader and an abort can arrive. A leader that tries the value waits until it has counted its crash.
  */
 function reportsCrash({ standing, reporter, supervisor }: NodeSystem, store: NodeStore): boolean {
   const trial = standing?.trial;

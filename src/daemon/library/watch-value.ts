@@ -31,7 +31,7 @@ type Values = readonly (string | undefined)[];
 type Obstacle = string | typeof noGrove;
 
 const noGrove = Symbol('no grove');
-/** A key or a grove that is only late comes within seconds. */
+/** The wait before a warning about a missing key or grove. Normally both arrive within seconds. */
 const overdueMs = 60_000;
 
 // i[impl library.watch] i[impl library.watch-list]

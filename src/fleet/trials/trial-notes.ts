@@ -28,7 +28,7 @@ export interface TrialNotes {
 
 export interface NotedSetback extends Pick<Setback, 'fingerprint' | 'cause'> {
   readonly trial: number;
-  /** A report counts setbacks for the whole member, so these are the apps that may have had it. */
+  /** The apps that may have had the setback. A report counts setbacks only for the whole member. */
   readonly apps: readonly string[];
 }
 

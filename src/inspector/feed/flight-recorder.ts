@@ -134,7 +134,7 @@ export class FlightRecorder {
     return Array.from({ length }, (_, index) => this.#ring[(first + index) % recordsKept] ?? []).flat();
   }
 
-  /** From the start of the last publish on, so with what the version has caused in the apps. */
+  /** The entries since the start of the last publish, including the apps' reactions to that version. */
   #publishEntries(): readonly Entry[] {
     if (this.#publish === null) return [];
     const { first, saved } = this.#publish;

@@ -23,11 +23,11 @@ export interface Entry {
   readonly actor: ActorRecord;
   /** The sender of an event. */
   readonly from: ActorRecord | null;
-  /** Of the event; the status of an actor that ended. */
+  /** The event's type, or the status of an actor that has ended. */
   type: string;
   value: StateValue | null;
   readonly transitions: InspectedTransition[];
-  /** Only while somebody reads along, and only until `json` is made. */
+  /** Kept only while the feed has a reader, and only until it is serialised to `json`. */
   event: object | null;
   json: string | null;
 }

@@ -10,8 +10,8 @@ export interface Published {
 }
 
 /**
- * Adds a version that the node has just stored to `published`, which is by hash. A payload is stored first by its leader, whose history
- * has the payload that it builds on right below it.
+ * Adds a version that the node has just stored to `published`, which is by hash. The leader stores a payload before any
+ * other node, so the previous entry in that node's history is the payload's parent.
  */
 export function addPublished(
   published: Map<string, Published>,

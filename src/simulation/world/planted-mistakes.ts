@@ -22,7 +22,7 @@ export class PlantedMistakes {
     let left = after;
     this.#watch?.unsubscribe();
     this.#watch = system.inspect((seen) => {
-      // These two events begin and end an actor, and are no steps of its work.
+      // An actor's start and stop do not count as steps.
       if (seen.type !== '@xstate.event' || ['xstate.init', 'xstate.stop'].includes(seen.event.type)) return;
       const actor = seen.actorRef as Actor;
       if (!actor.id.startsWith(prefix) || left-- !== 0) return;
@@ -62,7 +62,7 @@ export class PlantedMistakes {
     const transition: AnyActorLogic['transition'] = (snapshot, event, scope) => {
       // Earlier events may still wait in the actor's mailbox.
       if (event !== fatal) return logic.transition(snapshot, event, scope);
-      // An actor without a context is a callback. It has to fail in its own code, where it cleans up.
+      // An actor without a context is a callback. Throw inside its event handler, so that its clean-up runs.
       return 'context' in snapshot
         ? fail()
         : logic.transition(snapshot, handledEvent(event.type, fail), scope);

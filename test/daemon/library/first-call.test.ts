@@ -6,7 +6,7 @@ import { expectToFollow, groveOf, type OperatedNode, operatedNode, restarted } f
 
 const firstCall = (node: OperatedNode) => new Promise((ready) => node.watch(['host'], ready));
 
-/** A wait that is over gives the first call in the next microtask. */
+/** Whether the node still delays a list's first call. After the start wait, that call comes in the next microtask. */
 async function waits(node: OperatedNode): Promise<boolean> {
   const called = vi.fn();
   const stop = node.watch(['host'], called);

@@ -1,5 +1,5 @@
 /**
- * What a person must be told about one thing in one place, by the rules and without the notifier's code.
+ * A model of the alarms and all-clears that one finding must cause. It follows the specification, and uses no code of the notifier.
  *
  * The leader learns of a change with some delay, so the model does not know the notifier's clock exactly. It keeps the highest and
  * the lowest time that this clock can show. A message before the highest has reached the grace time is false, and silence after the
@@ -11,9 +11,9 @@ export type Sight = 'broken' | 'well' | 'unknown';
 
 export const graceMs = 300_000;
 export const stepMs = 5_000;
-/** Health checks, a report's way to the leader and the next look take no longer together. */
+/** The longest total delay of the health checks, the report to the leader, and the notifier's next look. */
 const delayMsMax = 130_000;
-/** Two looks, and one step of the test. */
+/** The tolerance: two intervals between the notifier's looks, and one step of the test. */
 const slackMs = 55_000;
 
 export class ToldModel {

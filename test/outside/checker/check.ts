@@ -93,7 +93,7 @@ function* judgeAnswers(run: Observed): Iterable<Finding> {
     if (outcome === 'refused' && having.length > 0)
       yield breach('a refused change was published', write, `${mark}: ${write.message}`);
     if (outcome !== 'ok') continue;
-    // The version with that number may have gone unread. No earlier one has the write, and the leader is at least there.
+    // Perhaps no node read version `seq`. So check that no earlier version has the write, and that the leader has reached `seq`.
     const next = run.readAfter(write.node, write.atMs)?.version;
     if (having.some((version) => version.seq < seq) || (next?.marks.has(mark) && next.seq < seq))
       yield breach('an ok names the wrong version', write, `${mark} is in a version before ${seq}`);
@@ -189,7 +189,7 @@ function* judgeVerdicts(run: Observed): Iterable<Finding> {
   }
 }
 
-/** What must hold once the faults have ended. */
+/** Checks the guarantees about the final state, after all faults have ended. */
 function* judgeEnd(run: Observed): Iterable<Finding> {
   const { final } = run;
   for (const death of run.all('died')) yield breach('a node died by itself', death, death.stderr);

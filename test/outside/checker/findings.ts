@@ -1,6 +1,6 @@
 /** All that the checker can find: breaches of docs/guarantees.md, and the exceptions that this page states. */
 
-/** `canHeal`: the promise is about the end of a run, so a longer history may keep it. */
+/** `canHeal`: the guarantee is about the end of a run, so the breach may disappear if the run goes on. */
 export const breachTable = {
   'a node died by itself': { canHeal: false },
   'no rightful leader signed a version': { canHeal: false },

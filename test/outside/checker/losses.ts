@@ -90,12 +90,12 @@ function causeOfParting(run: Observed, from: Version, to: Version): Exception | 
   // A hand-over has the rank 0.
   if (name === 'successor' && to.order[index + 1]?.value !== 0) return 'takeover';
   if (name === 'rank') return value === 0 ? "a former leader's hand-over" : 'a better-ranked takeover';
-  // One leader has signed both ways, such as two hand-overs. Only a restore lets it forget the first.
+  // One leader has signed both branches, such as two hand-overs. That is excused only if it was restored in between.
   if (!run.wasRestoredBefore(leader, from, to)) return null;
   return name === 'hash' ? 'fork' : 'a restored leader';
 }
 
-/** For a write that is not in force, although no node was seen to step away from it. */
+/** Explains a write that the final version lacks, although no node was seen to lose it. */
 function causeOfUnseenLoss(run: Observed, write: EntryOf<'request'>, mark: string): Exception | null {
   const holders = run.reads.filter(({ version }) => version.marks.has(mark));
   const keepers = [write, ...holders].filter(({ node, atMs }) => !run.wasRestored(node, atMs));

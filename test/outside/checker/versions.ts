@@ -8,7 +8,7 @@ export interface Version {
   readonly leader: string;
   /** The entry of its leader in the chain. */
   readonly grant: Term;
-  /** The number that its recovery went on from, or 0. */
+  /** The `seq` from which the version's recovery continued, or 0 without a recovery. */
   readonly recoveredFrom: number;
   readonly order: Order;
   /** Equal for two versions that only number and hash can tell apart. */
@@ -17,7 +17,7 @@ export interface Version {
   readonly members: Signed['payload']['members'];
   readonly marks: ReadonlySet<string>;
   readonly values: Values;
-  /** When and where it was read first. */
+  /** The time and the node of this version's first read. */
   readonly atMs: number;
   readonly node: number;
 }

@@ -132,7 +132,7 @@ export class Timeline {
   }
 
   // w[impl view.past]
-  /** A page that comes back has some of these records already. If it has none, it has missed what came before them. */
+  /** A page that reconnects may have some of these records already. Without such an overlap, it has missed earlier records. */
   private addPast(records: Past['records']): void {
     const listedUntil = this.entries.at(-1)?.record.at ?? 0;
     const [first] = records;

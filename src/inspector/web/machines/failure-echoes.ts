@@ -9,7 +9,7 @@ import { causeOf } from './row-words.ts';
 export function echoFinder(): (record: TimelineEntry['record']) => boolean {
   /** By actor. A step is recorded before the events that it sends. */
   const lastSteps = new Map<string | null, StepTaken>();
-  /** Actors that have taken no step since a child's error. One that does not handle the error fails with it. */
+  /** Actors that have taken no step since a child's error. An actor that does not handle the error fails too. */
   const heardError = new Set<string | null>();
   return (record) => {
     if (record.kind === 'lost') {

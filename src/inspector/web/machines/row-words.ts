@@ -40,7 +40,7 @@ function eventWords({ type, error_class, reason, refusal }: ShownEvent, sender: 
   return why === null ? type : `${type} (${why})`;
 }
 
-/** An abort's reason is a word, or has one in `other`. A refusal has a `code`. */
+/** An abort's reason is a string, or an object with the string in `other`. A refusal has a `code`. */
 function codeOf(reason: Json | undefined): string | null {
   if (typeof reason !== 'object' || reason === null) return typeof reason === 'string' ? reason : null;
   const { other, code } = reason as { readonly [field: string]: Json };
