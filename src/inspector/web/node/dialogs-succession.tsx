@@ -335,10 +335,14 @@ function FoundedDialog({
   );
 }
 
-/** The key is saved before the grove names it: a named key that nobody has could never be replaced. */
-/** Creates the recovery key, or moves out the one that this node made. */
+/**
+ * Creates the recovery key, or moves out the one that this node made.
+ * A new key is saved before the grove names it: a named key that nobody has could never be replaced.
+ */
 function RecoveryKeyDialog() {
-  const [isNew] = useState(succession.value?.recovery_key === null);
+  // The status can show a key that was just made before `succession` has it.
+  const isOnNode = status.value?.problems.some(({ code }) => code === 'recovery-key-on-node') === true;
+  const [isNew] = useState(!isOnNode && succession.value?.recovery_key === null);
   const [seed, setSeed] = useState(() => (isNew ? randomHex(32) : null));
   useEffect(() => {
     if (isNew) return;
