@@ -15,6 +15,10 @@ const dependsOnMachine = (step: string) => step.endsWith(': doctor');
  */
 const dependsOnMoment = /\.(?:reached_at|heading|rollout\.members\[\]\.outcome)\b/;
 
+/** This step follows the first joins at once. Until the new members have reported, it warns that they may follow the param. */
+const isEarlyWarning = (step: string, field: string) =>
+  step.endsWith('param unset report-address') && field.startsWith('.warnings');
+
 export function textFacts(step: string, { exitCode, stdout }: CtlRun, directory: string): readonly string[] {
   if (dependsOnMachine(step)) return [];
   const lines = masked(stdout.replaceAll(directory, 'DIRECTORY'))
@@ -35,7 +39,9 @@ export function jsonFacts(step: string, { exitCode, stdout, stderr }: CtlRun): r
     .flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Json]));
   const code = /^\{"error":\{"code":"(\w+)"/m.exec(stderr)?.[1];
   const fields = new Set(
-    values.flatMap((value) => fieldsOf(value, '')).filter((field) => !dependsOnMoment.test(field)),
+    values
+      .flatMap((value) => fieldsOf(value, ''))
+      .filter((field) => !dependsOnMoment.test(field) && !isEarlyWarning(step, field)),
   );
   return [
     `json exit ${exitCode}`,
