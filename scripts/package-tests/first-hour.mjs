@@ -87,7 +87,7 @@ async function followLaterSteps(reader, page) {
 
   await type(page.take('on your computer, for a command'));
   await type(`sed -i "s/service=shop/service=forum/; s/YYYY-MM-DD/$(date -ud tomorrow +%F)/
-    s/id; pwd/test \\$(hostname) = site-1 \\&\\& id/" forum-task.yaml`);
+    s/id; pwd/test \\$(hostname) = site-1\\n      &/" forum-task.yaml`);
   assert.match((await type(page.take('on your computer, for a command'))).output, /uid=\d+\(grove-forum\)/);
 
   // web-certbot.mjs runs the blocks for a public server, and web-php.mjs the one for PHP.
