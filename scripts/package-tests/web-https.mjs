@@ -259,7 +259,7 @@ async function tryReleased({ leader, type, shop, https, publish }) {
   );
   await https.deploy();
   await publish('first', { chain: '' });
-  await type(new PageBlocks('docs/upgrading.md').take('on your computer, for the newer https'));
+  await type(new PageBlocks('docs/older-releases.md').take('on your computer, for the newer https'));
   assert.equal(await leader.run(`curl -kfsS -o /dev/null -w '%{http_version}' ${shop.url}`), '2');
   await publish('first');
   assert.equal(await leader.run(`${status} ${shop.url}`), '200');
