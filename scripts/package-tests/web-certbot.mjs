@@ -49,7 +49,8 @@ async function setUpServer(scene) {
   };
   leader.write('/etc/pebble.json', JSON.stringify({ pebble }));
   leader.write('/etc/apt/sources.list', member.read('/etc/apt/sources.list'));
-  // Go's own resolver keeps /etc/hosts for five seconds, and would miss a name that a scene has just added. That of the C library does not.
+  // Go's own resolver keeps /etc/hosts for five seconds, and would miss a name that a scene has just added.
+  // GODEBUG gives Pebble the C library's resolver, which reads /etc/hosts at each look-up.
   await leader.run(`apt-get -qq update; apt-get -qq install pebble
     openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pebble -addext subjectAltName=IP:${leader.address} -keyout /etc/pebble.key -out /etc/pebble.crt
     systemd-run -u pebble -E GODEBUG=netdns=cgo -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 -E PEBBLE_AUTHZREUSE=0 pebble -config /etc/pebble.json`);
