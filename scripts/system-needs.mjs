@@ -1,6 +1,7 @@
 /** The programs that `npm run test:system` needs beyond those of the README, and the Debian packages that have them. */
 import { spawnSync } from 'node:child_process';
 
+/** The headless shell comes first: it is Chromium without the parts that a window needs, and starts in half the time. */
 export const chromiumPrograms = [
   '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
