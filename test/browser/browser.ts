@@ -5,8 +5,6 @@ import { type BrowserContext, type Browser as Chromium, chromium, type Page } fr
 import { chromiumPrograms } from '../../scripts/system-needs.mjs';
 import { type Daemon, deadlineMs } from '../processes/support.ts';
 
-/** The first one is the same browser without the parts that a window needs: it starts in half the time. */
-
 export interface PageOptions {
   readonly width?: number;
   readonly height?: number;
@@ -120,7 +118,16 @@ export function pageAddress(daemon: Daemon): string {
   return readFileSync(join(daemon.dataDir, 'inspector.url'), 'utf8').trim();
 }
 
-/** Opens an address of the page, without loading it again. */
+/**
+ * Opens an address of the page, without loading it again, and waits until the page has changed to that view.
+ * The browser tells the page of a new address a little later. Until then a test would act on the previous view, and
+ * views have controls with the same name, such as "Find".
+ */
 export async function goTo(page: Page, view: string): Promise<void> {
   await page.goto(`${new URL(page.url()).origin}/#/${view}`);
+  const [name] = view.split(/[/?]/);
+  // The convergence view has no tab.
+  const sign =
+    name === 'convergence' ? 'h1:text-is("Convergence")' : `[aria-current="page"][href="#/${name}"]`;
+  await page.locator(sign).waitFor({ state: 'attached' });
 }

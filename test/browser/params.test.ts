@@ -6,6 +6,7 @@ import { describe, expect } from 'vitest';
 import { appsReported } from '../processes/publishing.ts';
 import { connectLocally } from '../processes/support.ts';
 import { seriousFindings } from './axe.ts';
+import { goTo } from './browser.ts';
 import { growGrove, startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
@@ -157,7 +158,7 @@ it('the history has all stored versions, and reverts to the values that a versio
   await button(page, 'Revert').click();
   await expect.poll(values).toEqual(['104', 'שלום']);
 
-  await page.getByRole('link', { name: 'History', exact: true }).click();
+  await goTo(page, 'history');
   const third = page.locator('[data-version="3"]');
   await page.getByLabel('Find', { exact: true }).fill('`new`');
   await expect.poll(() => third.locator('.version-message').textContent()).toBe(`“${message}”`);

@@ -28,7 +28,7 @@ it('publishes a pasted signed file, shows its digest and changed lines, and give
     .poll(() => page.locator('.difference-line.in').allTextContents())
     .toEqual([expect.stringContaining('by SHA256:'), '+rest: 5s\n']);
 
-  await goTo(page, 'Members');
+  await goTo(page, 'members');
   await page.getByRole('button', { name: 'Add machines…' }).click();
   await page.getByLabel('Signers of apps').fill(key.publicKey);
   await page.getByRole('button', { name: 'Create the token' }).click();
