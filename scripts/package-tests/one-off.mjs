@@ -26,7 +26,7 @@ export async function tryOneOff(site, image, repository) {
   const scene = { ...(await setUpReader(leader, [member])), member };
   await tryEach(site, {
     'a command waits for its service, and gets its user, environment and live release': () => tryFirst(scene),
-    'a failed command runs once, and only diagnose has its output': () => tryFailure(scene),
+    'a command ends at its failed line, runs once, and only diagnose has its output': () => tryFailure(scene),
     'a command outlasts a restart of the node, and no power cut repeats it': () => tryInterruptions(scene),
     'a past or malformed last day, a malformed id and a used id run nothing': () => tryRefusals(scene),
     'a command runs beside a plain unit': () => tryPlainUnit(scene),
@@ -73,7 +73,9 @@ async function tryFirst(scene) {
 async function tryFailure(scene) {
   const { leader, member, type } = scene;
   member.write(runs, '');
-  define(scene, 'failing', 'echo "$PASSWORD" >>data/runs; echo "error: patient $((6 * 7))" >&2; exit 75');
+  // The manual's `test $(hostname) = site-1` guards a command only if no line runs after a failed line.
+  const failing = 'echo "$PASSWORD" >>data/runs; echo "error: patient $((6 * 7))" >&2; (exit 75)';
+  define(scene, 'failing', `${failing}\n      echo 'the next line' >>data/runs`);
   const printed = [(await type(deploy, 4)).output];
   assert.match(printed.join(), /failing failed \(exit-code 75\)/);
   printed.push(
