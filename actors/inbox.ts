@@ -124,7 +124,7 @@ export function lastingInbox(find: () => AnyActorRef | undefined): Inbox {
   return new Inbox((type, handle) => sendHandled(find(), type, handle));
 }
 
-/** For programs that use a released class outside a node. Handlers are called directly. */
+/** For a part that runs outside a node, as in a test. Handlers are called directly. */
 export function unsupervisedInbox(): Inbox {
   return new Inbox((_type, handle) => handle());
 }

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /**
  * A step of `npm run build`: joins the compiled modules that a node inside a program loads, because Node spends more time on finding and
- * linking hundreds of files than on their code. Each module's path stays, and re-exports from a joined file. So a deep import gets the very
- * same classes as the node. Packages stay outside, so that a program shares them with its node. `join-modules.mjs DIR` changes DIR.
+ * linking hundreds of files than on their code. What the node imports on demand finds them under their own paths.
+ * Packages stay outside, so that a program shares them with its node. `join-modules.mjs DIR` changes DIR.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve } from 'node:path';
@@ -14,7 +14,6 @@ const output = resolve(folder);
 
 /** Each of these files in `joined/` takes these modules and all that they import, unless an earlier file has them. */
 const files = {
-  // A deep import of a rule or a machine loads neither the rest of the node nor a compiled module.
   rules: ['src/protocol/index', 'machines/index'],
   node: ['src/daemon/index'],
   // The node loads this file later, and only on a machine that has QUIC's binary.
@@ -80,7 +79,7 @@ async function findModules() {
 }
 
 /**
- * With the compiler's map, the joined file's map leads to the lines of the sources. A forwarding module has none.
+ * With the compiler's map, the joined file's map leads to the lines of the sources.
  *
  * @param {string} id
  */

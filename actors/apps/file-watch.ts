@@ -21,20 +21,16 @@ import {
 import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
 import { type FileNotice, type LeftFile, noticeText } from '../../src/protocol/index.ts';
 import type { GroveLog, NodePorts } from '../grove-ports.ts';
-import { type Inbox, unsupervisedInbox } from '../inbox.ts';
-import { storingFindings } from '../released.ts';
+import type { Inbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Timer } from '../timers.ts';
 import type { AppFetches } from './app-fetches.ts';
 import { keepsGoodFiles, readApp, stampOf } from './app-values.ts';
-import type { ChangePace } from './change-pace.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { type LastGood, lastGoodOf } from './last-good.ts';
 
 interface FileWatchParts {
   readonly ports: Pick<NodePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
-  /** @deprecated Not used. */
-  readonly pace?: ChangePace;
   readonly fetches?: Pick<AppFetches, 'holdsRun' | 'filesBelow'>;
   readonly log: GroveLog;
 }
@@ -97,12 +93,6 @@ export class FileWatch {
       soon: owner.inbox.timer(clock, 'files.due'),
     };
     this.#lookAtAll();
-  }
-
-  /** @deprecated `start` outside a node, where apps have no actors. `differs` gets the name of an app whose files are to be repaired. */
-  begin(differs: (app: string) => void, stateChanged: (() => void) | null = null): void {
-    const tell = storingFindings(this.#parts.ports.store.apps, differs);
-    this.start({ inbox: unsupervisedInbox(), tell, stateChanged: () => stateChanged?.() });
   }
 
   end(): void {

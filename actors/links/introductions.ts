@@ -13,7 +13,6 @@ import {
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
-import { cacheOf } from '../payloads/payload-cache.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
 // g[impl dial.introduction]
@@ -63,7 +62,7 @@ export function capacityOfRoster(
 ): number | undefined {
   const { signer } = needs.ports;
   const { standing } = noticesOf(system).supervisor;
-  const held = standing && cacheOf(needs).get(standing.version);
+  const held = standing && needs.cache.get(standing.version);
   return held === null ? undefined : provenCapacity(roster, fingerprint, held.payload, signer.verify);
 }
 
@@ -79,7 +78,7 @@ export function offerIntroductions(
     whenStoreFails(
       () => {
         const inForce = store.inForce();
-        return inForce?.revokedAtSeq === null ? cacheOf(needs).get(inForce.current) : null;
+        return inForce?.revokedAtSeq === null ? needs.cache.get(inForce.current) : null;
       },
       (detail) => {
         log.warn('a member gets no introduction: the version could not be read', { detail });

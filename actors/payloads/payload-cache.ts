@@ -236,10 +236,3 @@ class CacheEntry implements CachedPayload {
     return this.#payload;
   }
 }
-
-/** Programs that call a released function may pass the payload cache under its released name. */
-export type CacheHolder = { readonly cache: PayloadCache } | { readonly shelf: PayloadCache };
-
-export function cacheOf(holder: CacheHolder): PayloadCache {
-  return 'cache' in holder ? holder.cache : holder.shelf;
-}

@@ -8,13 +8,12 @@ import type { Needs } from '../node-resources.ts';
 import { standingOf } from './commit.ts';
 import { lastListing } from './last-listing.ts';
 import { restoreOwnRows } from './own-values.ts';
-import { cacheOf } from './payload-cache.ts';
 
 type StoredNeeds = Needs<'cache' | 'work' | 'reporter', 'store' | 'signer'>;
 
 export function storedGrove(needs: StoredNeeds): Omit<StoreReopened, 'type'> {
   const { ports, work, reporter } = needs;
-  const cache = cacheOf(needs);
+  const { cache } = needs;
   const { store, signer } = ports;
   const membership = store.membership();
   const cached =
@@ -48,7 +47,7 @@ export function reopenStoreActor(needs: StoredNeeds) {
   return callbackActor<EventObject, Record<never, never>>(({ sendBack }) => {
     ports.store.care.reopen();
     const grove = storedGrove(needs);
-    const held = grove.standing && cacheOf(needs).get(grove.standing.version);
+    const held = grove.standing && needs.cache.get(grove.standing.version);
     if (held !== null) restoreOwnRows(ports, held.payload);
     reporter.beginWith(grove.standing);
     sendBack({ type: 'store.reopened', ...grove } satisfies StoreReopened);

@@ -12,14 +12,13 @@ import {
   verifyTerms,
 } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
-import { cacheOf } from './payload-cache.ts';
 import { heldFloor } from './what-ends.ts';
 
 export function verifyCandidate(
   needs: Needs<'work' | 'cache' | 'patches' | 'reporter', 'signer' | 'store' | 'clock'>,
 ) {
   const { ports, work, patches, reporter } = needs;
-  const cache = cacheOf(needs);
+  const { cache } = needs;
   const { signer, store, clock } = ports;
   const isProven = termsVerifier(signer.verify);
   return ({ message, leaderKey, pins, previous }: VerifyInput): CandidateVerified => {

@@ -21,7 +21,6 @@ import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 import { storedWithHash } from '../payloads/last-listing.ts';
-import { cacheOf } from '../payloads/payload-cache.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { judgeClaim, type OwnRun, reviewRows, takeHanded, verdictOnRow } from './judge-replaced.ts';
 
@@ -337,7 +336,7 @@ class ClaimRelay {
   }
 
   #payload({ version }: Standing): Payload {
-    const cached = cacheOf(this.#needs).get(version);
+    const cached = this.#needs.cache.get(version);
     if (cached === null) throw new Error('the payload in force is at hand');
     return cached.payload;
   }

@@ -93,10 +93,6 @@ import type {
 import { newsOf, tellLater, tellLinks } from './dial-telling.ts';
 import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial-ways-in.ts';
 
-// Released versions exported these steps from here.
-export { saveBook } from './dial-context.ts';
-export { hintsHeard } from './dial-hints.ts';
-
 // g[impl dial.round]
 /** A round: refills the allowances, marks the links that lasted as steady, and dials the members that are due. */
 export function haveRound(context: DialContext): DialStep {

@@ -1,3 +1,3 @@
 /** Signing and verifying with native libraries. */
 export { loadLibsodium } from './libsodium.ts';
-export { createNodeSigner, createVerifier, type KeyPair } from './node-signer.ts';
+export { createNodeSigner, createVerifier } from './node-signer.ts';

@@ -9,10 +9,6 @@ export function completeSystem<System extends Surveyed>(wrapper: Surveyed, syste
   return completed(wrapper, system, { survey: completed(wrapper.survey, system.survey) });
 }
 
-export function completeHealthListener<Listener extends object>(listener: Listener) {
-  return completed(listener, { wakeApp: nothing, wakeHealth: nothing, trialEnded: nothing });
-}
-
 /** A node whose links are simulated, or that serves no operators, has no such part that could fail or refuse. */
 const absentParts = {
   invitedDials: { repeat: nothing },

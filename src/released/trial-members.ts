@@ -3,7 +3,7 @@ import { type NodeSystem, verdictsOf } from '../../actors/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { changedNames, likenessIn, refuseWithSteps, run, say, step } from '../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../protocol/types.ts';
-import { chooseMembers } from './exports/choose-members.ts';
+import { chooseMembers } from './choose-members.ts';
 
 /** @deprecated Use `firstWave` of the node's control, which finds members for each level of a param. */
 export function chooseTrialMembers(

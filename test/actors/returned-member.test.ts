@@ -21,8 +21,8 @@ function held({ store }: TestNode) {
 
 /** The newest payload of `from` as a patch of the one that `to` holds. */
 function patchLine(from: TestNode, to: TestNode): object {
-  const { shelf: cache } = from.system;
-  const base = to.system.shelf.get(to);
+  const { cache } = from.system;
+  const base = to.system.cache.get(to);
   const newest = cache.get(from);
   if (base === null || newest === null) throw new Error('the payloads in force are at hand');
   cache.put(base.signed, base);

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { payloadView, secretsOf } from '../../src/protocol/index.ts';
-import { revive } from '../../src/released/exports/revival.ts';
+import { revive } from '../support/revive.ts';
 import { signerOf, TestGrove, type TestNode } from './test-grove.ts';
 
 let grove: TestGrove;

@@ -1,7 +1,7 @@
 /** What a takeover waits for, when it is refused, and what a removed node is still sent. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { signRecovery } from '../../src/protocol/index.ts';
-import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../support/pure-signer.ts';
 import { problemsOf, TestGrove, type TestNode } from './test-grove.ts';
 
 let grove: TestGrove;

@@ -1,7 +1,7 @@
 /** Commands that name our variables where no shell reads them. */
 import { describe, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
-import { unreadVariables } from '../../src/released/exports/unread-variables.ts';
+import { unreadVariables } from '../support/unread-variables.ts';
 
 function warnings(...command: readonly string[]): readonly string[] {
   return unreadVariables(

@@ -15,11 +15,11 @@ import {
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openSecretBox } from '../../src/apps/index.ts';
-import { packBackup, unpackBackup } from '../../src/released/exports/archive.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { loadIdentity } from '../../src/transport/index.ts';
 import { type CtlRun, ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { releasedCommandLine, unpackReleased } from '../released/program.ts';
+import { packBackup, unpackBackup } from '../support/whole-backup.ts';
 
 const operator = { role: 'read' as const, fingerprint: 'ab'.repeat(32), label: 'Ana' };
 const secretPlace = { app: 'web', param: 'password' };

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { backUp, restore } from '../../src/backup/index.ts';
 import { startNode } from '../../src/daemon/node.ts';
-import { packBackup, unpackBackup } from '../../src/released/exports/archive.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { ctl } from '../cli/ctl.ts';
+import { packBackup, unpackBackup } from '../support/whole-backup.ts';
 
 let old: string;
 let fresh: string;

@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Signer } from '../../src/ports/index.ts';
 import { decodeHex, encodeHex, pureSealing, unwrapKey, verifyEd25519 } from '../../src/protocol/index.ts';
-import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
 import { wrapKeyFor } from '../protocol/fixtures.ts';
+import { createPureSigner } from '../support/pure-signer.ts';
 import { rfc8032, signatureCases } from './ed25519-vectors.ts';
 
 /** `makeSigner` gets an RFC 8032 secret seed of 64 hex digits. */

@@ -7,7 +7,6 @@ import {
   refusedPayloadsMax,
   signReport,
 } from '../../src/protocol/index.ts';
-import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
 import {
   event,
   fingerprint,
@@ -16,6 +15,7 @@ import {
   payloadCommit,
   signedPayload,
 } from '../store/payload-fixture.ts';
+import { createPureSigner } from '../support/pure-signer.ts';
 import { audit, numbersFrom, seqsOf } from './store-contract-helpers.ts';
 
 export function addressBook(store: () => GroveStore): void {

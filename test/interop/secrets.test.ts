@@ -15,9 +15,8 @@ import {
   sealSecretValue,
   unwrapKey,
 } from '../../src/protocol/index.ts';
-import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
-import { agreementOfSeed } from '../../src/released/exports/secret-values.ts';
 import { wrapKeyFor } from '../protocol/fixtures.ts';
+import { agreementOfSeed, createPureSigner } from '../support/pure-signer.ts';
 
 const program = fileURLToPath(new URL('open-secret.py', import.meta.url));
 const groveId = '0b0f6c1e-6a3e-4f0e-9f53-1d2c3b4a5968';

@@ -17,7 +17,7 @@ import {
   validatePayload,
   verifyDigest,
 } from '../../src/protocol/index.ts';
-import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../support/pure-signer.ts';
 
 interface Vector {
   readonly seed: string;

@@ -18,7 +18,7 @@ import {
   spkiOfKey,
   verifyTerms,
 } from '../../src/protocol/index.ts';
-import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../support/pure-signer.ts';
 
 type Terms = readonly [FirstTerm, ...NextTerm[]];
 interface Vectors {

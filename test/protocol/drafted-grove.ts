@@ -15,7 +15,7 @@ import {
   valuesOf,
 } from '../../src/protocol/index.ts';
 import type { Change } from '../../src/protocol/types.ts';
-import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../support/pure-signer.ts';
 import { example, noon } from './fixtures.ts';
 
 export type Signer = ReturnType<typeof createPureSigner>;

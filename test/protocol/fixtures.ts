@@ -15,7 +15,7 @@ import {
   type VersionMessage,
   wrapKeys,
 } from '../../src/protocol/index.ts';
-import { createPureSigner } from '../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../support/pure-signer.ts';
 
 export const leader = createPureSigner('01'.repeat(32));
 export const stranger = createPureSigner('02'.repeat(32));

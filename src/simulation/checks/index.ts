@@ -36,7 +36,7 @@ import { valuesFollowLevels } from './values-follow-levels.ts';
 import { verdictIsTrue } from './verdict-is-true.ts';
 import { waitIsTrue } from './wait-is-true.ts';
 
-export type { Check, Finding, Violation } from '../world/world.ts';
+export type { Check } from '../world/world.ts';
 export { appsBehind } from './bound-params-follow.ts';
 export { membersBehind } from './everybody-current.ts';
 export { membersStranded } from './members-find-back.ts';

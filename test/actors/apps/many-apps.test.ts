@@ -3,10 +3,10 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { changeControl } from '../../../src/daemon/control/change-control.ts';
 import { completeSources } from '../../../src/daemon/control/control-sources.ts';
 import { fleetControl } from '../../../src/daemon/control/fleet-control.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { sharedSettings } from '../../../src/simulation/reference-fleet.ts';
 import { SimulatedSigners } from '../../../src/simulation/world/simulated-signers.ts';
 import { MemoryLink } from '../../support/memory-network.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { appOf, create, paramOf } from '../apps/app-fixture.ts';
 import { NodeClock, TestGrove, type TestNode, until } from '../test-grove.ts';
 

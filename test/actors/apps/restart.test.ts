@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { noticesOf } from '../../../actors/notice-board.ts';
 import type { AppDefinition } from '../../../src/apps/rules/index.ts';
 import { detailsOf, payloadView, toJson, unknownParts } from '../../../src/protocol/index.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { type NodeOptions, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 

@@ -5,7 +5,7 @@ import { type AppDefinition, spreadShareMs } from '../../../src/apps/rules/index
 import { retriedMembers } from '../../../src/daemon/control/retry-control.ts';
 import { payloadView, retriesMax, toJson, unknownParts } from '../../../src/protocol/index.ts';
 import type { RetryScope } from '../../../src/protocol/types.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 

@@ -86,6 +86,6 @@ describe("a database from before leaders' keys were stored", () => {
 
 /** What the node would send to who lacks its payload. */
 function lineOf({ system, seq, hash }: TestNode): unknown {
-  const cached = system.shelf.get({ seq, hash });
+  const cached = system.cache.get({ seq, hash });
   return JSON.parse(Buffer.from(cached?.line ?? []).toString());
 }

@@ -56,7 +56,7 @@ async function startWire() {
   const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
   const cache = createPayloadCache(store, { fingerprint: '', publicKey: '' }, plainWork);
   const work = { ...plainWork, encodeMessage: vi.fn(plainWork.encodeMessage) };
-  const parts = { ...emptyParts(), links, shelf: cache, counters, work } as unknown as NodeResources;
+  const parts = { ...emptyParts(), links, cache, counters, work } as unknown as NodeResources;
   const events = new Inbox<AnyEventObject>();
   const peer = setup({
     types: { events: {} as AnyEventObject },
@@ -93,7 +93,7 @@ async function startWire() {
   });
   const first = await lines.next();
   const leave = () => actor.send({ type: 'leave' });
-  return { ours, theirs, lines, closed, first, say, leave, events, links, counters, shelf: cache, work };
+  return { ours, theirs, lines, closed, first, say, leave, events, links, counters, cache, work };
 }
 
 describe('a wire', () => {
@@ -159,7 +159,7 @@ describe('a wire', () => {
 
   // g[verify gossip.version-line]
   it('sends the line of a payload as it was made once, unknown fields and all', async () => {
-    const { say, lines, shelf: cache } = await startWire();
+    const { say, lines, cache } = await startWire();
     const payload = { ...examplePayload(), of_a_later_version: [1, 2] };
     const { signature, leader_key = '' } = versionOf(payload);
     const { hash, canonical } = digestPayload(payload);
@@ -173,7 +173,7 @@ describe('a wire', () => {
 
   // g[verify gossip.one-queued]
   it('holds back one payload while the peer does not read, and replaces it by a newer one', async () => {
-    const { ours, say, lines, shelf: cache } = await startWire();
+    const { ours, say, lines, cache } = await startWire();
     const cached = [42, 43, 44].map((seq) => {
       const value = String(seq).repeat(32_000);
       const payload = examplePayload({ seq, params: [{ name: 'motd', kind: 'text', value }] });
@@ -192,7 +192,7 @@ describe('a wire', () => {
 
   // g[verify gossip.one-copy]
   it('sends the patch that waited behind its base, and no second whole payload', async () => {
-    const { ours, say, lines, shelf: cache } = await startWire();
+    const { ours, say, lines, cache } = await startWire();
     const putInCache = (seq: number) => {
       const payload = examplePayload({
         seq,

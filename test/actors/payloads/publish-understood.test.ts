@@ -18,7 +18,7 @@ it('a payload with a field of a newer program is forwarded, and the leader refus
   const ports = { store, signer: leader, clock: { now: () => noon } };
   const publish = publishChange({
     ports,
-    shelf: cache,
+    cache,
     work: plainWork,
   } as unknown as NodeResources);
   const request = {

@@ -27,13 +27,13 @@ function watch({ system, store, clock, fingerprint: ownFingerprint }: TestNode):
     now: () => clock.now(),
     monotonicMs: () => clock.monotonicMs(),
   };
-  const { close } = shareKeys({ system, store, clock: counted, ownFingerprint });
+  const { close } = shareKeys({ system, clock: counted, ownFingerprint });
   cleanups.push(close);
   return () => timers;
 }
 
 function lackKey({ system, context }: TestNode): boolean {
-  const held = context.standing === null ? null : system.shelf.get(context.standing.version);
+  const held = context.standing === null ? null : system.cache.get(context.standing.version);
   return held !== null && groveKeyOf(held.payload)?.keys.includes(null) === true;
 }
 
@@ -74,7 +74,7 @@ it('a reserved key outlives other versions, but not the version that takes it', 
   const leader = grove.node(1);
   await leader.found();
   const held = () => {
-    const cached = leader.system.standing && leader.system.shelf.get(leader.system.standing.version);
+    const cached = leader.system.standing && leader.system.cache.get(leader.system.standing.version);
     assert(cached !== null, 'the node is in a grove');
     return cached.payload;
   };

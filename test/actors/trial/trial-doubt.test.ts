@@ -3,8 +3,8 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { disownTrial } from '../../../actors/index.ts';
 import { trialName } from '../../../machines/index.ts';
 import { reviveStore } from '../../../src/backup/revival.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { openStore } from '../../../src/store/index.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { problemsOf, rollout } from '../test-grove.ts';
 import {
   bakeMs,

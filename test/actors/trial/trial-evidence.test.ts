@@ -215,7 +215,7 @@ describe('the evidence for a change', () => {
 it('chooses reachable members whose apps follow a changed param, and the leader last', async () => {
   await install(shop(), [leader, one, two]);
   await install(shop({ follow: { release: 'motto' } }), [other]);
-  const { standing, shelf: cache } = leader.system;
+  const { standing, cache } = leader.system;
   const before = standing === null ? undefined : cache.get(standing.version)?.payload;
   if (before === undefined) throw new Error('no payload');
   const after = { ...before, params: [{ name: 'release', kind: 'text' as const, value: '1.6' }] };

@@ -5,8 +5,8 @@ import { failuresKnown, scanHistory, trialNotesAfter } from '../../../actors/tri
 import type { PublishRequest } from '../../../machines/publisher/publisher-events.ts';
 import { toJson } from '../../../src/protocol/index.ts';
 import type { Payload } from '../../../src/protocol/types.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { example } from '../../protocol/fixtures.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 
 // g[verify trial.inherited]
 it('a publish reads no history of large versions, and a scan reads one version in each turn', () => {

@@ -325,7 +325,7 @@ describe('a secret for some readers', () => {
   // g[verify levels.unread-secret]
   it('gets trial members only from the readers of its old or new value', async () => {
     const held = () => {
-      const { standing, shelf: cache } = leader.system;
+      const { standing, cache } = leader.system;
       const payload = standing === null ? undefined : cache.get(standing.version)?.payload;
       if (payload === undefined) throw new Error('no payload');
       return payload;

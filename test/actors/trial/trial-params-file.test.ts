@@ -1,7 +1,7 @@
 /** A params file that is applied during a trial, or after a failed one. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { paramOf } from '../apps/app-fixture.ts';
 import { until } from '../test-grove.ts';
 import {

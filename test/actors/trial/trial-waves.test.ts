@@ -1,6 +1,6 @@
 /** The bake time of a trial, and its waves. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { paramOf } from '../apps/app-fixture.ts';
 import {
   actor,

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { FileWatch } from '../../../actors/apps/file-watch.ts';
+import { storeApp, writeFor } from '../../../actors/apps/phase-writer.ts';
+import { unsupervisedInbox } from '../../../actors/inbox.ts';
 import { createAppChanges } from '../../../src/apps/changes/index.ts';
 import { createAppActions, createHookRunner, KeptFiles, openSecretBox } from '../../../src/apps/index.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
-import { AppPace } from '../../../src/released/app-pace.ts';
 import { openStore } from '../../../src/store/index.ts';
 import { appOf, paramOf } from '../../actors/apps/app-fixture.ts';
-import { signerOf } from '../../actors/test-grove.ts';
 
 const names = ['aaa', 'bbb', 'ccc', 'ddd', 'eee'];
 const appsCount = 200;
@@ -58,8 +58,16 @@ it('the files of two hundred apps are read once, and only looked at when they ar
   async function look(): Promise<number> {
     store.apps.forgetFilesSeen();
     reads = 0;
-    const watch = new FileWatch({ ports, log, pace: new AppPace({ ...ports, signer: signerOf(1) }) });
-    watch.begin((app) => expect.unreachable(app));
+    const watch = new FileWatch({ ports, log });
+    watch.start({
+      inbox: unsupervisedInbox(),
+      tell: (row, finding) => {
+        const write = writeFor(row, finding);
+        if (write !== null) storeApp(store.apps, write);
+        expect(write?.bringsWork).toBeFalsy();
+      },
+      stateChanged: () => {},
+    });
     await expect.poll(() => store.apps.apps().every(({ filesState }) => filesState === 'same')).toBe(true);
     watch.end();
     return reads;

@@ -8,9 +8,9 @@ import {
   spkiOfKey,
   verifyEd25519,
 } from '../../../src/protocol/index.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
 import { signatureCases } from '../../contract/ed25519-vectors.ts';
 import { signerContract } from '../../contract/signer-contract.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 
 signerContract('plain JavaScript', createPureSigner);
 

@@ -10,7 +10,6 @@ import {
   seedRandom,
   shuffle,
 } from '../../../src/protocol/index.ts';
-import { pick } from '../../../src/released/exports/random.ts';
 
 function draw<Value>(
   count: number,
@@ -54,11 +53,6 @@ describe('the seeded generator', () => {
     expect([...seen.keys()].sort()).toEqual(['123', '132', '213', '231', '312', '321']);
     for (const count of seen.values()) expect(count).toBeGreaterThan(60);
     expect(list).toEqual([1, 2, 3]);
-  });
-
-  it('picks each item, and refuses to pick from nothing', () => {
-    expect(new Set(draw(50, (state) => pick(['a', 'b'], state)))).toEqual(new Set(['a', 'b']));
-    expect(() => pick([], seedRandom(1))).toThrow('bound');
   });
 
   it('jitters around the base, both ways, within the fraction', () => {

@@ -12,7 +12,7 @@ import {
   signPayload,
   verifyDigest,
 } from '../../../src/protocol/index.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { examplePayload, leader, reordered, wireJson } from '../fixtures.ts';
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);

@@ -9,7 +9,7 @@ import {
   signRecovery,
 } from '../../../src/protocol/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { Grove, leader, member, other, type Signer, start } from '../drafted-grove.ts';
 
 const paper = createPureSigner('b7'.repeat(32));

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatLine, isLater, type LineStep, parseLine, type Version } from '../../../src/protocol/index.ts';
-import { compareVersions } from '../../../src/released/exports/payload-order.ts';
+import { compareVersions } from '../../support/compare-versions.ts';
 import { fingerprints } from '../fixtures.ts';
 
 const [one = '', two = '', three = ''] = fingerprints;

@@ -9,7 +9,7 @@ import {
   signReport,
 } from '../../../src/protocol/index.ts';
 import type { Report } from '../../../src/protocol/types.ts';
-import { createPureSigner } from '../../../src/released/exports/pure-signer.ts';
+import { createPureSigner } from '../../support/pure-signer.ts';
 import { groveId, leader } from '../fixtures.ts';
 
 export const signers = ['02', '03', '04', '05'].map((byte) => createPureSigner(byte.repeat(32)));

@@ -1,6 +1,6 @@
 /** Released exports of `src/fleet/trials/choose-members.ts`, which Grove no longer uses. */
-import type { Choosing } from '../../fleet/trials/choose-members.ts';
-import { forEachPlace } from '../../fleet/trials/choose-members.ts';
+import type { Choosing } from '../fleet/trials/choose-members.ts';
+import { forEachPlace } from '../fleet/trials/choose-members.ts';
 
 export interface TrialChoice extends Omit<Choosing, 'changed'> {
   /** The params whose value the change alters for a member. */

@@ -1,8 +1,7 @@
-/** The released export of `src/backup/revival.ts`, which holds a whole database in memory. Grove no longer uses it. */
-import type { ArchivedFile } from '../../backup/archive.ts';
-import { databaseFileName } from '../../backup/node-files.ts';
-import { type Revival, reviveStore } from '../../backup/revival.ts';
-import { openStore } from '../../store/index.ts';
+import type { ArchivedFile } from '../../src/backup/archive.ts';
+import { databaseFileName } from '../../src/backup/node-files.ts';
+import { type Revival, reviveStore } from '../../src/backup/revival.ts';
+import { openStore } from '../../src/store/index.ts';
 
 /** Returns the files with the changed database. Throws `StoreError`. */
 export function revive(

@@ -1,5 +1,4 @@
-/** Exports of version 0.3.0 that the program no longer uses. */
-import { type DetailFields, detailFields, type OwnApps } from '../../protocol/index.ts';
+import { type DetailFields, detailFields, type OwnApps } from '../../src/protocol/index.ts';
 
 /** The room that the fields of an empty, cut list need. */
 export const appFieldsBytesMin = ',"runs":"","runs_cut":9999'.length;

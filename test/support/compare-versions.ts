@@ -1,7 +1,5 @@
-/** Released exports of `src/protocol/payload/payload-order.ts`, which Grove no longer uses. */
-
-import { compareLines } from '../../protocol/payload/payload-order.ts';
-import type { Version } from '../../protocol/types.ts';
+import { compareLines } from '../../src/protocol/payload/payload-order.ts';
+import type { Version } from '../../src/protocol/types.ts';
 
 /** Positive when `left` is newer, negative when `right` is, zero for the same payload. */
 export function compareVersions(left: Version, right: Version): number {

@@ -1,6 +1,5 @@
-/** Released exports of `src/apps/unread-variables.ts`, which Grove no longer uses. */
-import type { AppDefinition } from '../../apps/rules/app-types.ts';
-import { unreadWords } from '../../apps/unread-variables.ts';
+import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
+import { unreadWords } from '../../src/apps/unread-variables.ts';
 
 /** A sentence for each command that names one of our variables or a home directory in vain, with what works. For embedding programs. */
 export function unreadVariables(definition: AppDefinition): readonly string[] {

@@ -1,8 +1,13 @@
 /** A node's signer in plain JavaScript. It opens secrets too, which takes more code than signing: the page does without. */
 
-import { type SeedSigner, signerOfSeed } from '../../protocol/crypto/ed25519.ts';
-import { decodeHex } from '../../protocol/encoding/hex.ts';
-import { agreementOfSeed } from './secret-values.ts';
+import { type SeedSigner, signerOfSeed } from '../../src/protocol/crypto/ed25519.ts';
+import { type Agree, agreeWith } from '../../src/protocol/crypto/hpke.ts';
+import { decodeHex } from '../../src/protocol/encoding/hex.ts';
+import { agreementSecret } from '../../src/protocol/secrets/secret-values.ts';
+
+export function agreementOfSeed(seed: Uint8Array): Agree {
+  return agreeWith(agreementSecret(seed));
+}
 
 /** Fits the signer port. */
 export interface PureSigner extends SeedSigner {

@@ -1,4 +1,3 @@
-/** Released exports of `src/backup/archive.ts`, which hold a whole backup in memory. Grove no longer uses them. */
 import { buffer } from 'node:stream/consumers';
 import {
   type ArchivedFile,
@@ -6,8 +5,8 @@ import {
   unpackArchive,
   verifyArchive,
   writeArchive,
-} from '../../backup/archive.ts';
-import { contentOf } from '../../files/index.ts';
+} from '../../src/backup/archive.ts';
+import { contentOf } from '../../src/files/index.ts';
 
 export async function packBackup(
   files: readonly ArchivedFile[],
