@@ -15,7 +15,7 @@ import {
   putBackIn,
   storedSigns,
 } from '../../src/apps/rules/index.ts';
-import type { AppRow, Assignment, CompleteAppStore, MappingRow } from '../../src/ports/index.ts';
+import type { AppRow, AppStore, Assignment, MappingRow } from '../../src/ports/index.ts';
 import { type AppTrouble, paramOfApp, troubleParamsMax } from '../../src/protocol/index.ts';
 import { windowSigns } from './app-windows.ts';
 import { isMoveDue } from './assigned-change.ts';
@@ -27,22 +27,22 @@ export interface SeenApps {
   /** The apps that follow a param, or that the grove assigns. */
   readonly following: ReadonlySet<string>;
   readonly assigned: readonly Assignment[];
-  readonly safety: ReturnType<CompleteAppStore['safety']>;
+  readonly safety: ReturnType<AppStore['safety']>;
 }
 
 /** The lists that several steps need, read once. */
 interface Survey extends Omit<SeenApps, 'signs'> {
-  readonly apps: CompleteAppStore;
+  readonly apps: AppStore;
   readonly live: LiveApps;
-  readonly followers: ReturnType<CompleteAppStore['followingApps']>;
-  readonly running: ReturnType<CompleteAppStore['running']>;
+  readonly followers: ReturnType<AppStore['followingApps']>;
+  readonly running: ReturnType<AppStore['running']>;
   /** The apps whose definition is about to be replaced. */
   readonly awaited: ReadonlySet<string>;
   readonly mark: (app: string, more: AppSigns) => void;
 }
 
 // g[impl actuation.touched-only]
-export function seeApps(apps: CompleteAppStore, live: LiveApps): SeenApps {
+export function seeApps(apps: AppStore, live: LiveApps): SeenApps {
   const signs = new Map<string, AppSigns>();
   const mark = (app: string, more: AppSigns) => signs.set(app, { ...signs.get(app), ...more });
   const [followers, assigned, safety] = [apps.followingApps(), apps.assignments.all(), apps.safety()];
@@ -152,7 +152,7 @@ export function refusalOf({ app, refusal }: Extract<Assignment, { is: 'refused' 
 
 // g[impl report.health]
 function* healthSigns(
-  apps: CompleteAppStore,
+  apps: AppStore,
   { checks, takenBetween, tried }: LiveApps,
   others: SeenApps['signs'],
 ): Generator<[string, AppSigns]> {
@@ -188,7 +188,7 @@ export function paramsByApp(
 }
 
 export function failedApps(
-  apps: CompleteAppStore,
+  apps: AppStore,
   safety: SeenApps['safety'],
 ): readonly (AppTrouble & { readonly code: FailureCode })[] {
   // A failure says nothing about the signed definition that is about to replace the failed one.
@@ -226,7 +226,7 @@ export function failedApps(
 }
 
 /** Whether the app undoes its first change. False while a new definition is on its way, because old failures must not end the wait for a fix. */
-function isFirstUndo(apps: CompleteAppStore, app: string): boolean {
+function isFirstUndo(apps: AppStore, app: string): boolean {
   const row = apps.app(app);
   return row?.phase.is === 'undoing' && !row.hasGoodValues && !isAwaited(apps.assignments.of(app));
 }
@@ -238,7 +238,7 @@ function triesOf(row: AppRow | null): Pick<AppTrouble, 'count'> {
 }
 
 /** The grove params whose current values the app has not yet applied successfully, the longest waiting first. */
-function undeliveredParams(apps: CompleteAppStore, app: string): Pick<AppTrouble, 'params'> {
+function undeliveredParams(apps: AppStore, app: string): Pick<AppTrouble, 'params'> {
   const followed = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   const params = apps
     .values(app)
@@ -250,7 +250,7 @@ function undeliveredParams(apps: CompleteAppStore, app: string): Pick<AppTrouble
 }
 
 /** The params that a trouble names. The param of a signed definition comes first, until that definition has run successfully. */
-function withDefinition(apps: CompleteAppStore, app: string, params: readonly string[]): readonly string[] {
+function withDefinition(apps: AppStore, app: string, params: readonly string[]): readonly string[] {
   const row = apps.assignments.of(app)?.is === 'taken' ? apps.app(app) : null;
   const isUndelivered =
     row !== null &&
@@ -259,7 +259,7 @@ function withDefinition(apps: CompleteAppStore, app: string, params: readonly st
 }
 
 /** Nothing runs for an app while a required param has no value. A followed param gets its value by itself. */
-export function lacksOwnValue(apps: CompleteAppStore, app: string): boolean {
+export function lacksOwnValue(apps: AppStore, app: string): boolean {
   const definition = apps.app(app)?.definition;
   if (definition === undefined) return false;
   const { params } = definition;

@@ -25,7 +25,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Comparison } from '../../src/ports/index.ts';
 import type { Refusal, Result } from '../../src/protocol/types.ts';
-import type { NodePorts } from '../grove-ports.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 import { isSecret, knownSecrets, readApp } from './app-values.ts';
 import { definitionsToRun } from './file-owners.ts';
 import { isLastGood, runningValues } from './last-good.ts';
@@ -66,14 +66,14 @@ export interface AppSurvey {
   /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
   withoutSecrets(row: AppRow, text: string): string;
   /** The running values of the params whose wanted value differs. Null for none, and for a secret. */
-  runsWith?(row: AppRow): AppValues;
+  runsWith(row: AppRow): AppValues;
   /** The required params that are set to the empty text. */
-  emptyRequired?(row: AppRow): readonly string[];
+  emptyRequired(row: AppRow): readonly string[];
   /** Files that several of these apps write. */
   shared(rows: readonly AppRow[]): readonly SharedTarget[];
 }
 
-export function createAppSurvey(ports: NodePorts): Required<AppSurvey> {
+export function createAppSurvey(ports: GrovePorts): AppSurvey {
   return {
     difference: (row) => differenceOf(ports, row),
     preview: (definition) => previewOf(ports, definition),
@@ -85,7 +85,7 @@ export function createAppSurvey(ports: NodePorts): Required<AppSurvey> {
   };
 }
 
-function emptyRequired(ports: NodePorts, row: AppRow): readonly string[] {
+function emptyRequired(ports: GrovePorts, row: AppRow): readonly string[] {
   const names = row.definition.params.filter(({ required }) => required).map(({ name }) => name);
   if (names.length === 0) return [];
   const { values } = readApp({ ports }, row);
@@ -93,7 +93,7 @@ function emptyRequired(ports: NodePorts, row: AppRow): readonly string[] {
 }
 
 // i[impl app.runs-with] g[impl apps.secret-hidden]
-function runsWith(ports: NodePorts, row: AppRow): AppValues {
+function runsWith(ports: GrovePorts, row: AppRow): AppValues {
   if (!row.installed) return {};
   const wanted = effectiveValues(row.definition, readApp({ ports }, row).values);
   const running = runningValues({ ports }, row) ?? {};
@@ -103,7 +103,7 @@ function runsWith(ports: NodePorts, row: AppRow): AppValues {
 }
 
 // g[impl apps.diff]
-async function differenceOf(ports: NodePorts, row: AppRow): Promise<AppDifference> {
+async function differenceOf(ports: GrovePorts, row: AppRow): Promise<AppDifference> {
   const held = readApp({ ports }, row);
   const plan = planChange(held, [], null);
   const { files, unit } = await compare(ports, held);
@@ -119,7 +119,7 @@ function systemctlWords({ action, unit }: AppRestart): string {
 }
 
 // g[impl apps.preview]
-async function previewOf(ports: NodePorts, definition: AppDefinition): Promise<Result<AppPreview, Refusal>> {
+async function previewOf(ports: GrovePorts, definition: AppDefinition): Promise<Result<AppPreview, Refusal>> {
   const app = definition.name;
   const row = ports.store.apps.app(app);
   if (row === null) return previewNew(ports, definition);
@@ -156,7 +156,10 @@ async function previewOf(ports: NodePorts, definition: AppDefinition): Promise<R
   };
 }
 
-async function previewNew(ports: NodePorts, definition: AppDefinition): Promise<Result<AppPreview, Refusal>> {
+async function previewNew(
+  ports: GrovePorts,
+  definition: AppDefinition,
+): Promise<Result<AppPreview, Refusal>> {
   const follows = Object.entries(definition.follow ?? {});
   const refusal = targetProblem({ ports }, definition) ?? mappingsProblem({ ports }, follows.length);
   if (refusal !== null) return { ok: false, reason: refusal };
@@ -224,7 +227,7 @@ function runsOf(
  * definition in force, which a new definition may drop while the file still contains them.
  */
 async function compare(
-  ports: NodePorts,
+  ports: GrovePorts,
   held: HeldApp,
   earlierSecrets: readonly string[] = [],
 ): Promise<Pick<AppDifference, 'files' | 'unit'>> {

@@ -14,12 +14,12 @@ import {
 import type { AppRow, LeftSecretRow, MappingRow, OperationRow } from '../../src/ports/index.ts';
 import { assert } from '../../src/protocol/index.ts';
 import type { Result } from '../../src/protocol/types.ts';
-import type { NodePorts } from '../grove-ports.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 import type { ChangePace } from './change-pace.ts';
 
-type WithPorts<Port extends keyof NodePorts> = { readonly ports: Pick<NodePorts, Port> };
+type WithPorts<Port extends keyof GrovePorts> = { readonly ports: Pick<GrovePorts, Port> };
 
-export function storedApp({ store }: Pick<NodePorts, 'store'>, app: string): AppRow {
+export function storedApp({ store }: Pick<GrovePorts, 'store'>, app: string): AppRow {
   const row = store.apps.app(app);
   assert(row !== null, `the app ${app} is stored while it has a machine`);
   return row;

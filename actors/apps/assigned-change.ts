@@ -1,11 +1,11 @@
 /** What the grove's assignment means for a signed app. */
 import { definitionParam } from '../../src/apps/rules/index.ts';
-import type { AppRow, Assignment, CompleteAppStore, OfferAnswer } from '../../src/ports/index.ts';
+import type { AppRow, AppStore, Assignment, OfferAnswer } from '../../src/ports/index.ts';
 import { paramOfApp } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 
 /** Null for a local app, which no assignment changes, and outside a grove. */
-export function assignmentOf(apps: CompleteAppStore, { definition }: AppRow): Assignment | null {
+export function assignmentOf(apps: AppStore, { definition }: AppRow): Assignment | null {
   return definition.signed === undefined ? null : apps.assignments.of(definition.name);
 }
 
@@ -32,7 +32,7 @@ export function triedDefinition(
 
 // g[impl signed.on-site]
 /** Refuses to remove an assigned app, or to change what it follows. */
-export function assignedRefusal(apps: CompleteAppStore, app: string): Refusal | null {
+export function assignedRefusal(apps: AppStore, app: string): Refusal | null {
   const row = apps.app(app);
   const assignment = row && assignmentOf(apps, row);
   if (assignment === null || assignment.is === 'withdrawn') return null;

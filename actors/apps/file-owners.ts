@@ -5,7 +5,7 @@
  * file could never move from one app to another in one version. So a signed app owns the files of its assigned definition.
  */
 import { type AppDefinition, isRollingBack, resumed, undoneIn } from '../../src/apps/rules/index.ts';
-import type { AppRow, AppTask, Assignment, CompleteAppStore } from '../../src/ports/index.ts';
+import type { AppRow, AppStore, AppTask, Assignment } from '../../src/ports/index.ts';
 
 /** By app: the verified definitions of one version whose answers are not stored yet. */
 export type VerifiedDefinitions = ReadonlyMap<string, AppDefinition>;
@@ -13,7 +13,7 @@ export type VerifiedDefinitions = ReadonlyMap<string, AppDefinition>;
 // g[impl apps.one-owner] g[impl signed.moved-files]
 /** The definitions whose files this one must not have. */
 export function rivalsOf(
-  apps: CompleteAppStore,
+  apps: AppStore,
   { name, signed }: AppDefinition,
   verified: VerifiedDefinitions,
 ): readonly AppDefinition[] {
@@ -33,7 +33,7 @@ export function rivalsOf(
 }
 
 /** The definition of each app once the member runs its version. */
-export function definitionsToRun(apps: CompleteAppStore, rows: readonly AppRow[]): readonly AppDefinition[] {
+export function definitionsToRun(apps: AppStore, rows: readonly AppRow[]): readonly AppDefinition[] {
   const assignments = assignmentsOf(apps);
   return rows.flatMap((row) => definitionToRun(row, assignments.get(row.definition.name)) ?? []);
 }
@@ -41,7 +41,7 @@ export function definitionsToRun(apps: CompleteAppStore, rows: readonly AppRow[]
 // g[impl signed.moved-files]
 /** For the task of a signed app. An app that has undone its definition gives up the files that only this definition has. */
 export function filesOfOthers(
-  apps: CompleteAppStore,
+  apps: AppStore,
   { name, signed }: AppDefinition,
 ): Pick<AppTask, 'filesOfOthers'> {
   if (signed === undefined) return {};
@@ -76,6 +76,6 @@ function presentDefinitions({ definition, lastGood }: AppRow): readonly AppDefin
     : [definition, lastGood.definition];
 }
 
-function assignmentsOf({ assignments }: CompleteAppStore): ReadonlyMap<string, Assignment> {
+function assignmentsOf({ assignments }: AppStore): ReadonlyMap<string, Assignment> {
   return new Map(assignments.all().map((one) => [one.app, one]));
 }

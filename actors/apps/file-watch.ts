@@ -20,7 +20,7 @@ import {
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
 import { type FileNotice, type LeftFile, noticeText } from '../../src/protocol/index.ts';
-import type { GroveLog, NodePorts } from '../grove-ports.ts';
+import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import type { Inbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Timer } from '../timers.ts';
@@ -30,7 +30,7 @@ import { filesOfOthers } from './file-owners.ts';
 import { type LastGood, lastGoodOf } from './last-good.ts';
 
 interface FileWatchParts {
-  readonly ports: Pick<NodePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
+  readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
   readonly fetches?: Pick<AppFetches, 'holdsRun' | 'filesBelow'>;
   readonly log: GroveLog;
 }

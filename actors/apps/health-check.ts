@@ -16,14 +16,14 @@ import {
   targetDefinition,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, ChangeOutcome, ConfirmRequest } from '../../src/ports/index.ts';
-import type { GroveLog, NodePorts } from '../grove-ports.ts';
+import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { isAtRest } from '../trial/own-trial.ts';
 import { knownSecrets, readApp } from './app-values.ts';
 import { knownLastGood, undoTargetOf } from './last-good.ts';
 
 export interface CheckNeeds {
-  readonly ports: Pick<NodePorts, 'store' | 'secrets'>;
+  readonly ports: Pick<GrovePorts, 'store' | 'secrets'>;
   readonly log: GroveLog;
 }
 

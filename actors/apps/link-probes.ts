@@ -15,7 +15,7 @@ import type { AppFailure, LinkTarget, ProbeDirection } from '../../src/apps/rule
 import type { AddressRow, Link } from '../../src/ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
 import type { Result } from '../../src/protocol/types.ts';
-import type { NodePorts } from '../grove-ports.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 import { type Inbox, inboxOf, unsupervisedInbox } from '../inbox.ts';
 import type { LinkTable } from '../links/link-table.ts';
 import { noticesOf } from '../notice-board.ts';
@@ -37,7 +37,7 @@ const answerTimeoutMs = 8_000;
 
 // g[impl change.link]
 export class LinkProbes {
-  readonly #ports: Pick<NodePorts, 'transport' | 'store' | 'clock'>;
+  readonly #ports: Pick<GrovePorts, 'transport' | 'store' | 'clock'>;
   readonly #links: LinkTable;
   /** By id of the request. */
   readonly #asked = new Map<number, (linkId: string, reached: boolean) => void>();
@@ -45,7 +45,7 @@ export class LinkProbes {
   /** A peer has made a new connection to this node before a change. The inbound links that an undone change cut may not be back yet. */
   #wasDialled = false;
 
-  constructor(ports: Pick<NodePorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
+  constructor(ports: Pick<GrovePorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
     this.#ports = ports;
     this.#links = links;
   }

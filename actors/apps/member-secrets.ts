@@ -4,11 +4,11 @@
  */
 import type { AppDefinition } from '../../src/apps/rules/index.ts';
 import { isParamKind, isSecretKind } from '../../src/protocol/index.ts';
-import type { NodePorts } from '../grove-ports.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 import { isSecret, knownSecrets, openSecrets, readApp } from './app-values.ts';
 import { groveValueOf } from './grove-value.ts';
 
-type SecretNeeds = { readonly ports: Pick<NodePorts, 'store' | 'secrets' | 'signer'> };
+type SecretNeeds = { readonly ports: Pick<GrovePorts, 'store' | 'secrets' | 'signer'> };
 
 // g[impl diagnose.hidden]
 export function memberSecrets(needs: SecretNeeds): readonly string[] {

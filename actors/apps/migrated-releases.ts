@@ -2,12 +2,12 @@
 import type { AppDefinition } from '../../src/apps/rules/index.ts';
 import type { AppRow } from '../../src/ports/index.ts';
 import { leftFor, shortDigest } from '../../src/protocol/index.ts';
-import type { NodePorts } from '../grove-ports.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 
 /** Of all apps together. */
 const migratedMax = 256;
 
-export function noteMigrated(store: NodePorts['store'], { signed }: AppDefinition): void {
+export function noteMigrated(store: GrovePorts['store'], { signed }: AppDefinition): void {
   if (signed === undefined) return;
   const digests = new Set([shortDigest(signed.digest), ...(store.notes().migrated ?? [])]);
   store.keepNotes({ migrated: [...digests].slice(0, migratedMax) });
@@ -15,7 +15,7 @@ export function noteMigrated(store: NodePorts['store'], { signed }: AppDefinitio
 
 // g[impl apps.return-mark]
 /** Whether the app's wanted release is marked as a return from one that has migrated here. */
-export function hasNewerData(store: NodePorts['store'], { definition, lastGood }: AppRow): boolean {
+export function hasNewerData(store: GrovePorts['store'], { definition, lastGood }: AppRow): boolean {
   const payload = definition.migrate && store.inForce()?.payload;
   if (payload === undefined || definition.signed === undefined) return false;
   // The note lacks the last good release after a healing, and if Grove 0.8.0 has run it.

@@ -5,7 +5,6 @@ import type { GroveEvent } from '../../machines/grove-events.ts';
 import { type AppAsk, type AppPhase, isUnderWay } from '../../src/apps/rules/index.ts';
 import type { AppRow, NewOperation, OperationRow } from '../../src/ports/index.ts';
 import type { RequestActor } from '../../src/protocol/types.ts';
-import { type AppSafety, phaseOfSafety } from '../released.ts';
 
 // g[impl actuation.actor]
 /** The actor that is recorded for a change by the grove. */
@@ -70,10 +69,10 @@ export function paramsApplied(
 /** Empty unless the operation has ended an undo. */
 export function rolledBack(
   { phase }: AppRow,
-  after: AppPhase | AppSafety,
+  after: AppPhase,
   { app, changes, actor }: OperationRow,
 ): GroveEvent[] {
-  if (phase.is !== 'undoing' || isUnderWay('is' in after ? after : phaseOfSafety(after, null))) return [];
+  if (phase.is !== 'undoing' || isUnderWay(after)) return [];
   const { step, message: reason } = phase.cause;
   return [{ type: 'AppRolledBack', app, params: changes.map(({ name }) => name), step, reason, actor }];
 }

@@ -1,7 +1,7 @@
 /** Seals the reasons of this node's failing apps for the leader. */
 import { hideSecrets, secretValuesOf } from '../../src/apps/rules/index.ts';
 import { type AppReason, attachedTroublesMax, reasonText, sealReason } from '../../src/protocol/index.ts';
-import type { NodePorts } from '../grove-ports.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 import { readApp } from './app-values.ts';
 
 export type SealReason = (app: string, reason: AppReason, leaderKey: string) => string | null;
@@ -10,7 +10,7 @@ const keptMax = 2 * attachedTroublesMax;
 
 // g[impl report.reason]
 /** An unchanged reason keeps its seal. A new seal has new random bytes, and would make every report look like news. */
-export function reasonSeals(ports: Pick<NodePorts, 'store' | 'secrets' | 'signer' | 'random'>): SealReason {
+export function reasonSeals(ports: Pick<GrovePorts, 'store' | 'secrets' | 'signer' | 'random'>): SealReason {
   const { signer, store, random } = ports;
   const kept = new Map<
     string,

@@ -5,9 +5,9 @@ import type { NodeSources } from '../files/node-sources.ts';
 // g[impl copies.try-later]
 /** Lets the tasks of an app read objects through `sources`, which has a damaged one fetched again. */
 export function readingSources(
-  changes: Required<AppChanges>,
+  changes: AppChanges,
   sources: Pick<NodeSources, 'read'> & Pick<BlockStore, 'isPinned'>,
-): Required<AppChanges> {
+): AppChanges {
   const readObject: AppTask['readObject'] = (sha256, done) => done(sources.read(sha256));
   const reading = <Task extends AppTask>(task: Task): Task =>
     task.definition.sources === undefined ? task : { ...task, readObject };

@@ -8,14 +8,14 @@
  * What must always hold: a label is recorded for a key only by an admin's `invite` or `rename`.
  */
 import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
-import type { CompleteStore } from '../../src/ports/index.ts';
+import type { GroveStore } from '../../src/ports/index.ts';
 import type { LabelOrigin } from '../../src/protocol/index.ts';
 import type { Member, Payload } from '../../src/protocol/types.ts';
 
 // g[impl secret.own-label]
 /** For a valid change on top of `before`. A rename to the label that the member has confirms that label, whoever had it earlier. */
 export function noteChosenLabel(
-  store: CompleteStore,
+  store: GroveStore,
   change: PublishRequest['change'],
   before: Payload | null,
 ): void {
@@ -29,7 +29,7 @@ export function noteChosenLabel(
 }
 
 /** Reads the former labels at most once, because a file may give secrets to thousands of members. */
-export function labelOrigins(store: CompleteStore): (member: Member) => LabelOrigin {
+export function labelOrigins(store: GroveStore): (member: Member) => LabelOrigin {
   let former: ReadonlySet<string> | undefined;
   return ({ fp, label }) => {
     if (store.labelChosenFor(label) === fp) return 'admin';

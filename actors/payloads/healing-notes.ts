@@ -1,9 +1,9 @@
 /** Reads and clears the notes that a healing leaves in the store, and derives the store's problem codes for reports. */
-import type { CompleteStore, GroveFloor, Healing } from '../../src/ports/index.ts';
+import type { GroveFloor, GroveStore, Healing } from '../../src/ports/index.ts';
 import type { StoreCondition } from '../../src/ports/store-care.ts';
 
 /** The member has its version again. A signed app that this version does not assign will not come back. */
-export function endRejoin(store: CompleteStore): void {
+export function endRejoin(store: GroveStore): void {
   const isAwaited = ({ name, isSigned }: { name: string; isSigned: boolean }) =>
     !isSigned || store.apps.assignments.of(name) !== null;
   const { lostApps, unconfirmedApps } = store.notes();
@@ -16,7 +16,7 @@ export function endRejoin(store: CompleteStore): void {
 }
 
 /** For a healed member that leaves before it has found its grove. */
-export function floorOfRejoinRoute(store: CompleteStore): GroveFloor | null {
+export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
   const { wayBack: rejoinRoute = null } = store.notes();
   if (rejoinRoute === null) return null;
   const { seq: seqMax, line } = rejoinRoute.confirmed;
@@ -30,7 +30,7 @@ export function floorOfRejoinRoute(store: CompleteStore): GroveFloor | null {
 
 // g[impl healing.told]
 /** The last healing, without the lost values that were set again. */
-export function openHealing(store: CompleteStore): Healing | null {
+export function openHealing(store: GroveStore): Healing | null {
   const { apps } = store;
   const { healing = null } = store.notes();
   const isBack = ({ app, param }: Healing['lost'][number]) =>

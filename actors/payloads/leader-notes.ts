@@ -1,5 +1,5 @@
 /** What a node notes about leaders when it stores a payload: who made the recovery key, where it is, and whether a removed key leads. */
-import type { CompleteStore, GroveNotes } from '../../src/ports/index.ts';
+import type { GroveNotes, GroveStore } from '../../src/ports/index.ts';
 import {
   hasUsedRecoveryKey,
   lineOf,
@@ -15,7 +15,7 @@ import { storedVersions } from './last-listing.ts';
 
 /** The notes that change when `next` replaces `held`. */
 export function leaderNotes(
-  store: CompleteStore,
+  store: GroveStore,
   held: Payload | null,
   next: Payload,
   removesMembers: boolean,
@@ -41,19 +41,19 @@ export function leaderNotes(
 }
 
 /** Null in a grove without a recovery key. */
-export function storedKeyOrigin(store: CompleteStore, held: Payload): RecoveryKeyOrigin | null {
+export function storedKeyOrigin(store: GroveStore, held: Payload): RecoveryKeyOrigin | null {
   return held.recovery_key === undefined
     ? null
     : (store.notes().recoveryKeyOrigin ?? recoveryKeyOrigin(...keyInHistory(store, held)));
 }
 
 /** The place of the recovery key as far as the history shows it. */
-export function keyPlaceInHistory(store: CompleteStore, held: Payload): RecoveryKeyPlace {
+export function keyPlaceInHistory(store: GroveStore, held: Payload): RecoveryKeyPlace {
   return hasUsedRecoveryKey(held) ? 'out' : placeOfNewKey(...keyInHistory(store, held));
 }
 
 /** The payloads just before and after the recovery key was added. Earlier releases stored no note of that, so the history is searched. */
-function keyInHistory(store: CompleteStore, held: Payload): readonly [Payload | null, Payload] {
+function keyInHistory(store: GroveStore, held: Payload): readonly [Payload | null, Payload] {
   let oldest = held;
   for (const { signed } of storedVersions(store)) {
     const payload = payloadView(signed.payload);

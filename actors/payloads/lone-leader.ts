@@ -7,7 +7,7 @@
  * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members speak in that time.
  */
 import { isAhead } from '../../machines/index.ts';
-import type { CompleteStore, RollCall } from '../../src/ports/index.ts';
+import type { GroveStore, RollCall } from '../../src/ports/index.ts';
 import { isListed } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import type { Notices } from '../notice-board.ts';
@@ -15,7 +15,7 @@ import { whenStoreFails } from '../store-failure.ts';
 
 // g[impl leader.restored-alone]
 /** The leader's version `seq` is still that of its backup, which lists other members, and nothing has ended the guard since the restore. */
-export function isRestoredAlone(store: CompleteStore, notices: Readonly<Notices>, seq: number): boolean {
+export function isRestoredAlone(store: GroveStore, notices: Readonly<Notices>, seq: number): boolean {
   const { standing } = notices.supervisor;
   if (standing?.role !== 'leader' || standing.members.length === 1) return false;
   if (greetedMembers(notices).length > 0) return false;
@@ -24,7 +24,7 @@ export function isRestoredAlone(store: CompleteStore, notices: Readonly<Notices>
 }
 
 /** Ends the guard `holding` for good. A published version needs no such note, because it has a higher number than the backup. */
-export function endHolding(store: CompleteStore): void {
+export function endHolding(store: GroveStore): void {
   const { rollCall } = store.notes();
   if (awaitsGreeting(rollCall)) store.keepNotes({ rollCall: { ...rollCall, isHoldingOver: true } });
 }

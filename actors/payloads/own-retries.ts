@@ -3,7 +3,7 @@ import { canRestart, hasSomethingToRetry } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, GroveNotes } from '../../src/ports/index.ts';
 import { askedBy, groupDigest, paramOfApp, retriesMax, retryId } from '../../src/protocol/index.ts';
 import type { Payload, Retry } from '../../src/protocol/types.ts';
-import type { NodePorts } from '../grove-ports.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 
 export interface OwnRetries {
   readonly retries: readonly Retry[];
@@ -18,7 +18,7 @@ const rememberedMax = 4 * retriesMax;
 // g[impl retry.once]
 /** The new retry and restart requests that address this node, or null. Requests from before the node joined are ignored. */
 export function ownRetries(
-  { store, signer: { fingerprint } }: Pick<NodePorts, 'store' | 'signer'>,
+  { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
   previous: Payload | null,
   next: Payload,
 ): OwnRetries | null {
@@ -80,7 +80,7 @@ function isNewRequest(
 
 /** The last request to restart the app on this node, unless the version in force has dropped it. */
 export function restartRequest(
-  { store, signer }: Pick<NodePorts, 'store' | 'signer'>,
+  { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
   app: string,
 ): Retry | undefined {
   const payload = store.inForce()?.payload;
@@ -90,13 +90,13 @@ export function restartRequest(
 }
 
 /** The version that last asked this node to restart the app, or the one in force if it has dropped that request. */
-export function restartSeq(ports: Pick<NodePorts, 'store' | 'signer'>, app: string): number {
+export function restartSeq(ports: Pick<GrovePorts, 'store' | 'signer'>, app: string): number {
   return (restartRequest(ports, app) ?? ports.store.inForce()?.payload)?.seq ?? 0;
 }
 
 // g[impl restart.wait]
 /** Records the version under which a restart began. The app's state alone does not show whether the restart ran or was skipped. */
-export function noteRestartBegun({ store }: Pick<NodePorts, 'store'>, app: string): void {
+export function noteRestartBegun({ store }: Pick<GrovePorts, 'store'>, app: string): void {
   const others = (store.notes().restartsBegun ?? []).filter(([name]) => name !== app);
   const seq = store.inForce()?.payload.seq ?? 0;
   store.keepNotes({ restartsBegun: [[app, seq] as const, ...others].slice(0, retriesMax) });

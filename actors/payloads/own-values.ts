@@ -8,7 +8,7 @@ import {
   payloadFor,
 } from '../../src/protocol/index.ts';
 import type { Param, Payload } from '../../src/protocol/types.ts';
-import type { NodePorts } from '../grove-ports.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 
 // g[impl levels.removal]
 /**
@@ -16,7 +16,7 @@ import type { NodePorts } from '../grove-ports.ts';
  * payload has dropped its own values and its groups, and the grove's values were never meant for it.
  */
 export function nextRows(
-  { store, signer: { fingerprint } }: Pick<NodePorts, 'store' | 'signer'>,
+  { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
   previous: Payload | null,
   next: Payload,
 ): { readonly rows: FollowedRows; readonly changed: readonly string[] } {
@@ -59,7 +59,7 @@ function labelIn(payload: Payload | null, fingerprint: string): string | undefin
  * does not know which member this node is.
  */
 export function restoreOwnRows(
-  { store, signer }: Pick<NodePorts, 'store' | 'signer'>,
+  { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
   payload: Payload,
 ): void {
   const label = labelIn(payload, signer.fingerprint);

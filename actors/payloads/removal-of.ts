@@ -1,7 +1,7 @@
 /** Finds the payload that removed a former member. No other payload may be sent to that member. */
 import { judgeDescent, payloadView } from '../../src/protocol/index.ts';
 import type { Payload, Version } from '../../src/protocol/types.ts';
-import type { GroveLog, NodePorts } from '../grove-ports.ts';
+import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
 // g[impl removal.sent-nothing-else]
@@ -10,7 +10,7 @@ import { whenStoreFails } from '../store-failure.ts';
  * missed the preceding version: the removal may then be older, and the payload could leak later values.
  */
 export function removalOf(
-  { store }: Pick<NodePorts, 'store'>,
+  { store }: Pick<GrovePorts, 'store'>,
   log: GroveLog,
   fingerprint: string,
   seq: number | undefined,

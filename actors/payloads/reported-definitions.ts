@@ -1,5 +1,5 @@
 /** Finds the definitions that a report is about. A member that is off or behind runs what an earlier version assigned. */
-import type { CompleteStore } from '../../src/ports/index.ts';
+import type { GroveStore } from '../../src/ports/index.ts';
 import { definitionsOf, payloadView } from '../../src/protocol/index.ts';
 import type { Payload, ReportFacts } from '../../src/protocol/types.ts';
 import { appChangesAt } from './stored-history.ts';
@@ -13,7 +13,7 @@ const assignedEarlier = new WeakMap<
 >();
 
 /** Returns a look-up. If it is asked about the newest reports first, it reads at most one version for each change of the app. */
-export function reportedDefinitions(store: CompleteStore, current: Payload) {
+export function reportedDefinitions(store: GroveStore, current: Payload) {
   // `payload` assigns what the version `seq` did, except for the apps in `changed`.
   let payload: Payload | null = current;
   let { seq } = current;

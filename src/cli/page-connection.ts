@@ -12,7 +12,7 @@ import { safe } from './output.ts';
 export class PageConnection {
   readonly #context: CommandContext;
   readonly #refused: (error: Error) => void;
-  #client: Promise<Required<OperatorClient>> | null = null;
+  #client: Promise<OperatorClient> | null = null;
   #isLost = false;
   #isClosed = false;
 
@@ -23,7 +23,7 @@ export class PageConnection {
   }
 
   /** Throws `OperatorError` or `CtlError`. */
-  client(): Promise<Required<OperatorClient>> {
+  client(): Promise<OperatorClient> {
     if (this.#isClosed) return Promise.reject(new OperatorError('lost', 'seedling-ctl page has ended'));
     this.#client ??= this.#connect().catch((error: Error) => {
       this.#client = null;
@@ -38,7 +38,7 @@ export class PageConnection {
     this.#isClosed = true;
   }
 
-  async #connect(): Promise<Required<OperatorClient>> {
+  async #connect(): Promise<OperatorClient> {
     const client = await this.#context.reconnect();
     // The node records its actors only while a feed is open. This idle feed lets a later browser see the last publish.
     const feed = await client.openFeed();

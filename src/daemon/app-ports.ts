@@ -1,7 +1,7 @@
 /** Creates the ports for apps: commands, files, signals and the key of the secrets. */
 
 import { resolve } from 'node:path';
-import type { GrovePorts, NodePorts } from '../../actors/index.ts';
+import type { GrovePorts } from '../../actors/index.ts';
 import {
   createAppActions,
   createHookRunner,
@@ -21,7 +21,7 @@ const dataDirectoryVariable = 'SEEDLING_DATA_DIR';
 
 export interface AppPorts {
   readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'secrets' | 'verifier'> &
-    Pick<NodePorts, 'changes'>;
+    Pick<GrovePorts, 'changes'>;
   /** What people had written into files that apps write. */
   readonly kept: KeptFiles;
   readonly system: SystemApps;

@@ -6,7 +6,7 @@ import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSealedWith, readSecretKey, secretKeyFileName } from '../apps/index.ts';
 import { replaceFileDurably } from '../files/index.ts';
-import type { CompleteAppStore } from '../ports/app-store.ts';
+import type { AppStore } from '../ports/app-store.ts';
 import type { SecretBox } from '../ports/index.ts';
 import { errorText } from '../protocol/index.ts';
 import type { StoredRecord } from '../store/index.ts';
@@ -15,11 +15,11 @@ import type { NodeLog } from './log.ts';
 // g[impl healing.apps-key]
 export class AppsKey {
   readonly #dataDir: string;
-  readonly #apps: CompleteAppStore;
+  readonly #apps: AppStore;
   readonly #log: NodeLog;
   #key: Buffer | null;
 
-  constructor(dataDir: string, record: StoredRecord | null, apps: CompleteAppStore, log: NodeLog) {
+  constructor(dataDir: string, record: StoredRecord | null, apps: AppStore, log: NodeLog) {
     const recorded = record?.machine.appsKey;
     this.#dataDir = dataDir;
     this.#apps = apps;

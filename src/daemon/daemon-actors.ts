@@ -1,6 +1,6 @@
 /** The table of the daemon's own actors. The supervisor starts each, and replaces one that throws. */
 import type { AnyActorRef } from 'xstate';
-import { type DaemonActors, type NodeSystem, supervise, whenStoreFails } from '../../actors/index.ts';
+import { type DaemonActors, type GroveSystem, supervise, whenStoreFails } from '../../actors/index.ts';
 import { failingDaemonActors } from '../../machines/index.ts';
 import type { ChildName } from '../../machines/supervisor/supervisor-context.ts';
 import type { NodeControl, Problem } from '../operator/index.ts';
@@ -26,7 +26,7 @@ interface ActorOptions extends NotifyOptions {
 }
 
 interface ActorParts {
-  readonly system: NodeSystem;
+  readonly system: GroveSystem;
   readonly control: NodeControl;
   readonly store: NodeStore;
   readonly endpoint: Endpoint;
@@ -79,7 +79,7 @@ export function daemonActors(
 }
 
 /** Starts the actors. `problems` has what they have found, and names an actor that keeps failing. */
-export function runDaemonActors({ supervisor, reporter }: NodeSystem, rows: ActorRows) {
+export function runDaemonActors({ supervisor, reporter }: GroveSystem, rows: ActorRows) {
   const entries = Object.entries<ActorRow>(rows);
   const problems = (): readonly Problem[] => [
     ...entries.flatMap(([name, row]) => row.problems(supervisor.system.get(name))),

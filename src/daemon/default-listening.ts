@@ -12,7 +12,6 @@ import { type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
 import type { HealingStore, StoredRecord } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import type { NodeLog } from './log.ts';
-import { completeEndpoint } from './released.ts';
 
 const explanation =
   'This node was told to join another machine. While this file exists and `listen` is not set, it listens on all addresses.\n';
@@ -20,7 +19,7 @@ const explanation =
 // i[impl daemon.listen-default]
 export class DefaultListening {
   readonly #path: string;
-  readonly #endpoint: Required<Pick<Endpoint, 'moveTo'>>;
+  readonly #endpoint: Pick<Endpoint, 'moveTo'>;
   #isEverywhere = false;
   /** The file is from a join that has not succeeded yet. */
   #isProvisional = false;
@@ -30,7 +29,7 @@ export class DefaultListening {
 
   constructor(dataDir: string, endpoint: Endpoint) {
     this.#path = join(dataDir, listenEverywhereFileName);
-    this.#endpoint = completeEndpoint(endpoint);
+    this.#endpoint = endpoint;
   }
 
   /** Listens where the node did before it stopped. `isRecorded`: see `restoreListening`. Throws `ListenError`. */

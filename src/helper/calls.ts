@@ -1,8 +1,3 @@
-/**
- * The port for changes as calls and answers, which can be checked, passed on and sent to another process. Nothing here
- * does IO.
- */
-import { beginsOf } from '../apps/index.ts';
 import type { AppStepName } from '../apps/rules/app-types.ts';
 import type {
   AppChanges,
@@ -68,7 +63,7 @@ export function withReader(call: Call, readObject: AppTask['readObject']): Call 
   return { ...call, request: { ...call.request, readObject } } as Call;
 }
 
-export function performOn(changes: Required<AppChanges>): Perform {
+export function performOn(changes: AppChanges): Perform {
   return (call, hear) => {
     const handler: ChangeHandler = {
       begins: (step) => hear({ type: 'begins', step }),
@@ -92,13 +87,13 @@ export function performOn(changes: Required<AppChanges>): Perform {
   };
 }
 
-export function portOf(perform: Perform): Required<AppChanges> {
+export function portOf(perform: Perform): AppChanges {
   const task = (call: Call, handler: ChangeHandler, step: AppStepName) =>
     perform(call, (answer) => {
       if (answer.type !== 'begins')
         handler.done(answer.type === 'ended' ? answer.outcome : failedOutcome(step, answer));
       else if (answer.step === 'flush') handler.commandSucceeded?.();
-      else return beginsOf(handler)(answer.step);
+      else return handler.begins?.(answer.step) ?? null;
       return null;
     });
   return {

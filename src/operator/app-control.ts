@@ -165,7 +165,7 @@ export interface AppsControl {
   diff(app: string): Promise<Result<AppDifferenceView, Refusal>>;
   preview(definition: AppDefinition): Promise<Result<AppPreviewView, Refusal>>;
   /** Warnings about a definition that only this machine can give. */
-  doubts?(definition: AppDefinition): readonly string[];
+  doubts(definition: AppDefinition): readonly string[];
   /** Newest first. */
   overwritten(app: string): Promise<Result<readonly OverwrittenView[], Refusal>>;
   /** Its text, without the values of secrets. */

@@ -20,7 +20,7 @@ export interface ConnectOperatorOptions extends Omit<ConnectOptions, 'endpoint'>
   readonly endpoint?: Endpoint;
 }
 
-export interface ClosableOperatorClient extends Required<OperatorClient> {
+export interface ClosableOperatorClient extends OperatorClient {
   /** Resolves when the socket is free. */
   dispose(): Promise<void>;
 }

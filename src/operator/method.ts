@@ -5,12 +5,11 @@ import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/types.ts';
 import { contract, type MethodName, type ParamsOf, type ResultOf } from './contract/methods.ts';
 import type { Surroundings } from './contract/results.ts';
-import type { CompleteControl } from './control.ts';
+import type { NodeControl } from './control.ts';
 import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
-import { completeCall } from './released.ts';
 import type { Role } from './roles.ts';
 import { ownWords } from './schema-words.ts';
 import { refuseShape } from './schemas.ts';
@@ -19,7 +18,7 @@ export type { Surroundings };
 
 /** The parts of the node that methods use. */
 export interface MethodNode {
-  readonly control: CompleteControl;
+  readonly control: NodeControl;
   readonly keys: AuthorisedKeys;
   readonly endpoint: Endpoint;
   readonly enrolment: { readonly desk: EnrolmentDesk; readonly server: EnrolmentServer };
@@ -50,9 +49,6 @@ export interface MethodCall extends MethodNode {
   readonly key?: string;
 }
 
-/** A call as its handler gets it. */
-type CompleteCall = MethodCall & Required<Pick<MethodCall, 'openFeed'>>;
-
 export type MethodOutcome = Result<Json, Refusal>;
 
 /** For answers that are plain JSON, which their types do not express. */
@@ -68,11 +64,11 @@ export interface Method<Name extends string = string> {
 /** Ties a handler to its entry in the contract. A result with a field that the contract lacks is no `Method`, and so does not compile. */
 export function implement<Name extends MethodName, Outcome extends Result<ResultOf<Name>, Refusal>>(
   name: Name,
-  handle: (call: CompleteCall, params: ParamsOf<Name>) => Outcome | Promise<Outcome>,
+  handle: (call: MethodCall, params: ParamsOf<Name>) => Outcome | Promise<Outcome>,
 ): MethodUnless<Name, Exclude<FieldsOf<ValueOf<Outcome>>, FieldsOf<ResultOf<Name>>>>;
 export function implement(
   name: MethodName,
-  handle: (call: CompleteCall, params: never) => Result<unknown, Refusal> | Promise<Result<unknown, Refusal>>,
+  handle: (call: MethodCall, params: never) => Result<unknown, Refusal> | Promise<Result<unknown, Refusal>>,
 ): unknown {
   return defineMethod<z.ZodType>(name, contract[name].params, (call, params) => {
     const run = async () => asJson(await handle(call, params as never));
@@ -97,7 +93,7 @@ type FieldsOf<Value> = Value extends readonly (infer Row)[] ? keyof Row : keyof 
 export function defineMethod<Schema extends z.ZodType>(
   name: string,
   schema: Schema | (() => Schema),
-  handle: (call: CompleteCall, params: z.infer<Schema>) => MethodOutcome | Promise<MethodOutcome>,
+  handle: (call: MethodCall, params: z.infer<Schema>) => MethodOutcome | Promise<MethodOutcome>,
 ): Method {
   let built: Schema | null = null;
   return {
@@ -105,7 +101,7 @@ export function defineMethod<Schema extends z.ZodType>(
     run: (call, params) => {
       built ??= typeof schema === 'function' ? schema() : schema;
       const parsed = built.safeParse(params, { error: ownWords });
-      return parsed.success ? handle(completeCall(call), parsed.data) : refuseShape(parsed.error, name);
+      return parsed.success ? handle(call, parsed.data) : refuseShape(parsed.error, name);
     },
   };
 }

@@ -2,23 +2,23 @@
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../apps/index.ts';
 import { comparedListNotes, readSignedApp, type SignerList, usesApps } from '../protocol/index.ts';
 import type { Change } from '../protocol/types.ts';
-import type { CompleteControl } from './control.ts';
+import type { NodeControl } from './control.ts';
 import type { SignersControl } from './signers-control.ts';
 
-export function hasSignedApps(control: CompleteControl): boolean {
+export function hasSignedApps(control: NodeControl): boolean {
   const held = control.version();
   return held.ok && usesApps(held.value);
 }
 
 // i[impl signers.older-list]
-export function olderListNotes(control: Required<SignersControl>, list: SignerList): readonly string[] {
+export function olderListNotes(control: SignersControl, list: SignerList): readonly string[] {
   const known = control.signers();
   return comparedListNotes(known.ok ? known.value.newest : null, list);
 }
 
 // i[impl signers.older-list]
 /** Also warns of members that would take the list unchecked. */
-export function publishedListNotes(control: Required<SignersControl>, wanted: Change): readonly string[] {
+export function publishedListNotes(control: SignersControl, wanted: Change): readonly string[] {
   return (wanted.kind === 'settings' ? (wanted.set ?? []) : []).flatMap(({ kind, value }) => {
     const read = kind === 'app' && mayWriteList(value, {}) ? readSignedApp(value) : null;
     const parsed = read?.ok === true ? parseDefinitionFile(read.value.text, 'signed') : null;
@@ -29,7 +29,7 @@ export function publishedListNotes(control: Required<SignersControl>, wanted: Ch
   });
 }
 
-function uncheckedNotes(control: Required<SignersControl>): readonly string[] {
+function uncheckedNotes(control: SignersControl): readonly string[] {
   const known = control.signers();
   return known.ok && known.value.members.some(({ state }) => state === 'unknown')
     ? [

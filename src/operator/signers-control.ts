@@ -30,7 +30,7 @@ export interface GroveSigners {
 
 export interface SignersControl {
   /** Refused on a node that does not lead. */
-  signers?(): Result<GroveSigners, Refusal>;
+  signers(): Result<GroveSigners, Refusal>;
   /** This node's own machine trusts no signer. */
-  lacksSigners?(): boolean;
+  lacksSigners(): boolean;
 }

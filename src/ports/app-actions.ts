@@ -169,8 +169,8 @@ export type UnitRunState = 'runs' | 'stopped' | 'unknown';
 export interface AppActions {
   /** Renders the template and reads the target. Writes nothing. */
   draftFile(request: RenderRequest, done: (outcome: ActionOutcome<FileDraft>) => void): () => void;
-  /** Null: there is no such file. A port that was written for 0.3.0 lacks it. */
-  readFile?(target: string, done: (outcome: ActionOutcome<FoundFile | null>) => void): () => void;
+  /** Null: there is no such file. */
+  readFile(target: string, done: (outcome: ActionOutcome<FoundFile | null>) => void): () => void;
   /** Writes a private copy with the target's file name for a check to read, and answers with its path. */
   stageFile(request: StageRequest, done: (outcome: ActionOutcome<string>) => void): () => void;
   /**
@@ -197,26 +197,23 @@ export interface AppActions {
   /** Whether a unit runs. Costs no process while it does. */
   compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitRunState>) => void): () => void;
   /** A text that differs after each start of the unit. Null: systemd does not say, or the unit is not meant to keep running. */
-  unitInvocation?(
+  unitInvocation(
     request: Pick<UnitRequest, 'id' | 'unit'>,
     done: (outcome: ActionOutcome<string | null>) => void,
   ): () => void;
   /** Whether the command asks for a restart of this node. One synchronous step. */
   restartsNode(command: readonly string[]): boolean;
-  /** Has systemd read its unit files again. Succeeds on a machine without systemd. A port that was written for 0.3.0 lacks it. */
-  reloadUnits?(request: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
+  /** Has systemd read its unit files again. Succeeds on a machine without systemd. */
+  reloadUnits(request: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
   /**
    * Stops the units that are defined only by `request.files`, and answers with their names. The list is empty if all were inactive,
-   * or without systemd. Optional, because ports written for 0.4.0 lack it.
+   * or without systemd.
    */
-  stopUnits?(
-    request: StopUnitsRequest,
-    done: (outcome: ActionOutcome<readonly string[]>) => void,
-  ): () => void;
-  /** Flushes all local file systems. Optional, because ports written for 0.3.0 lack it. */
-  flushDisks?(request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
-  /** One GET, without a proxy or a redirect. `ok`, with the status, for 2xx. Optional, because ports written for 0.5.0 lack it. */
-  probeHttp?(request: HttpProbeRequest, done: (outcome: ActionOutcome<number>) => void): () => void;
+  stopUnits(request: StopUnitsRequest, done: (outcome: ActionOutcome<readonly string[]>) => void): () => void;
+  /** Flushes all local file systems. */
+  flushDisks(request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
+  /** One GET, without a proxy or a redirect. `ok`, with the status, for 2xx. */
+  probeHttp(request: HttpProbeRequest, done: (outcome: ActionOutcome<number>) => void): () => void;
   /** `systemctl ACTION UNIT`, with a time limit. `ok` when it exited with 0. Cancelling stops it. */
   restartUnit(request: RestartRequest, done: (outcome: ActionOutcome<HookEnd>) => void): () => void;
 }

@@ -47,7 +47,7 @@ export interface EnrolmentStore {
   release(hash: string, fingerprint: string): void;
   admit(hash: string, fingerprint: string, label: string, groupsLeftOut?: readonly string[]): void;
   /** In every token that names the group, whatever its letter case there. */
-  renameGroup?(from: string, to: string): void;
+  renameGroup(from: string, to: string): void;
   /** The id of the machine that came first with this key; null when none showed an id. */
   machineOf(groveId: string, fingerprint: string): string | null;
   /** Keeps the first id of a key. Beyond 8,192 keys the oldest go. */

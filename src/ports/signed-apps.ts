@@ -38,7 +38,7 @@ export interface DefinitionVerifier {
   /** The grove params that the text follows. It is not verified, so this serves only the leader's choice of a trial's evidence. */
   readonly followedBy: (value: string) => readonly string[];
   /** Parses a signed value without verifying it; null if invalid. Only for completing reports on the leader: never run the result. */
-  readonly unverified?: (value: string) => AppDefinition | null;
+  readonly unverified: (value: string) => AppDefinition | null;
   /** Whether root lists a signer on this machine. Reads no file. */
   hasSigners(): boolean;
   /** The keys that root lists. Null without any, and when only root can read them. Reads no file. */

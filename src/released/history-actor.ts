@@ -1,13 +1,13 @@
 /** Answers the peers that read this node's history. Only a restored node with 0.6.0 asks. */
 
-import type { GroveLog, NodePorts } from '../../actors/grove-ports.ts';
+import type { GroveLog, GrovePorts } from '../../actors/grove-ports.ts';
 import { callbackActor } from '../../actors/inbox.ts';
 import type { LinkTable } from '../../actors/links/link-table.ts';
 import { noticesOf } from '../../actors/notice-board.ts';
 import { whenStoreFails } from '../../actors/store-failure.ts';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { HistoryHeard } from '../../machines/peer/peer-events.ts';
-import type { CompleteStore } from '../ports/index.ts';
+import type { GroveStore } from '../ports/index.ts';
 import {
   canonicalBytes,
   capacityOf,
@@ -25,7 +25,7 @@ import {
 const answerPauseMs = 50;
 
 interface HistoryNeeds {
-  readonly ports: Pick<NodePorts, 'store' | 'clock'>;
+  readonly ports: Pick<GrovePorts, 'store' | 'clock'>;
   readonly links: LinkTable;
   readonly log: GroveLog;
 }
@@ -73,7 +73,7 @@ export function historyActor({ ports, links, log }: HistoryNeeds) {
   });
 }
 
-function answerTo(question: HistoryQuestion, asker: string, store: CompleteStore): HistoryAnswer {
+function answerTo(question: HistoryQuestion, asker: string, store: GroveStore): HistoryAnswer {
   const type = 'history';
   if (question.step === 'list') {
     const heads = store.historyHeads({ limit: listedVersionsMax, beforeSeq: Number.MAX_SAFE_INTEGER });

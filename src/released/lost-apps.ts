@@ -6,8 +6,8 @@
  * today. What must always hold: a part is taken only if it has the recorded hash, and a missing part is reported as lost.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { CompleteAppStore } from '../ports/app-store.ts';
-import type { CompleteStore } from '../ports/store.ts';
+import type { AppStore } from '../ports/app-store.ts';
+import type { GroveStore } from '../ports/store.ts';
 import type { Healing, RecordedApp } from '../ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../protocol/index.ts';
 import {
@@ -19,7 +19,7 @@ import {
 } from '../store/healing/recorded-apps.ts';
 
 /** Adds what the record lacks from the rows of a damaged database. */
-export function completedFrom(saved: CompleteAppStore, record: RecordedApps): Required<RecordedApps> {
+export function completedFrom(saved: AppStore, record: RecordedApps): Required<RecordedApps> {
   const found = withoutDefinition(record).flatMap(({ name, digest }) => {
     const definition = saved.app(name)?.definition;
     return definition !== undefined && digestOf(definition) === digest ? [definition] : [];
@@ -57,7 +57,7 @@ export function withoutLostApp(healing: Healing, name: string): Healing {
 }
 
 /** Stands in for a followed value of which the record has only the hash. Null when the grove has no plain value for it. */
-export function followedValue(apps: CompleteAppStore, app: string, param: string) {
+export function followedValue(apps: AppStore, app: string, param: string) {
   const mapping = apps.mappingsOf(app).find(({ appParam }) => appParam === param);
   const row = mapping === undefined ? null : apps.groveParam(mapping.groveParam);
   if (row === null || !isParamKind(row.kind) || isSecretKind(row.kind)) return null;
@@ -70,7 +70,7 @@ export function hasOpenLoss(healing: Healing | null | undefined): healing is Hea
 }
 
 /** Whether a damaged database holds a lost app or value. `copies` is read lazily, and only while a loss is open. */
-export function canRecoverLost(store: CompleteStore, copies: Iterable<CompleteAppStore>): boolean {
+export function canRecoverLost(store: GroveStore, copies: Iterable<AppStore>): boolean {
   if (!hasOpenLoss(store.notes().healing)) return false;
   for (const saved of copies) if (findLost(store, saved) !== null) return true;
   return false;
@@ -78,7 +78,7 @@ export function canRecoverLost(store: CompleteStore, copies: Iterable<CompleteAp
 
 // g[impl healing.tried-again]
 /** Call it before the actors start. `at`: now, RFC 3339 UTC. */
-export function recoverLost(store: CompleteStore, copies: Iterable<CompleteAppStore>, at: string): void {
+export function recoverLost(store: GroveStore, copies: Iterable<AppStore>, at: string): void {
   if (!hasOpenLoss(store.notes().healing)) return;
   const { apps } = store;
   for (const saved of copies) {
@@ -99,7 +99,7 @@ export function recoverLost(store: CompleteStore, copies: Iterable<CompleteAppSt
 }
 
 /** The lost definitions and values that the damaged copy `saved` holds; null if it holds none. */
-function findLost(store: CompleteStore, saved: CompleteAppStore) {
+function findLost(store: GroveStore, saved: AppStore) {
   const { healing, lostApps } = store.notes();
   if (!hasOpenLoss(healing)) return null;
   const completed = completedFrom(saved, { apps: lostApps ?? [] });
@@ -113,9 +113,9 @@ function findLost(store: CompleteStore, saved: CompleteAppStore) {
 }
 
 /** False once the param was set, unset or redefined since the loss. */
-function isMissed(apps: CompleteAppStore, saved: CompleteAppStore, { app, param }: LostPart): boolean {
+function isMissed(apps: AppStore, saved: AppStore, { app, param }: LostPart): boolean {
   if (apps.app(app) === null) return true;
-  const declaredIn = (source: CompleteAppStore) =>
+  const declaredIn = (source: AppStore) =>
     source.app(app)?.definition.params.find(({ name }) => name === param);
   return (
     isDeepStrictEqual(declaredIn(apps), declaredIn(saved)) &&
@@ -124,7 +124,7 @@ function isMissed(apps: CompleteAppStore, saved: CompleteAppStore, { app, param 
 }
 
 /** Null unless the rows have the value with this hash. */
-function savedValue(saved: CompleteAppStore, app: string, param: string, hash: string) {
+function savedValue(saved: AppStore, app: string, param: string, hash: string) {
   const row = saved.app(app);
   const kept = row && recordedApp(saved, row).values.find(({ name }) => name === param)?.kept;
   return typeof kept === 'object' && hashOf(kept) === hash ? kept : null;

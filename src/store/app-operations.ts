@@ -1,8 +1,8 @@
 /** `app_operations`: the newest operations of each app, with their results. */
 import type { AppPhase } from '../apps/rules/index.ts';
 import type {
+  AppStore,
   CheckResult,
-  CompleteAppStore,
   NewOperation,
   OperationChange,
   OperationKind,
@@ -55,7 +55,7 @@ type OperationMethods =
 export function operationsTable({
   durable,
   relaxed: connection,
-}: Connections): Pick<CompleteAppStore, OperationMethods> {
+}: Connections): Pick<AppStore, OperationMethods> {
   const one = connection.prepare<OperationColumns>('SELECT * FROM app_operations WHERE id = ?');
   const newest = connection.prepare<OperationColumns>(
     `SELECT * FROM app_operations WHERE app_name = ? ORDER BY id DESC ${limitSql}`,
@@ -140,7 +140,7 @@ export function operationsTable({
   };
 }
 
-function finishing(connection: Writer): CompleteAppStore['finishOperation'] {
+function finishing(connection: Writer): AppStore['finishOperation'] {
   const finish = connection.prepare<{ readonly generation: number }>(
     `UPDATE app_operations SET state = @state, finished_at = @at, duration_ms = @durationMs, exit_code = @exitCode,
        signal = @signal, detail = @detail, output = @output WHERE id = @id AND app_name = @app AND state = 'running'

@@ -15,9 +15,7 @@ const trimSql = (rows: string, rowsMax: number) =>
   `DELETE FROM app_left_secrets WHERE id IN (
      SELECT id FROM app_left_secrets WHERE ${rows} ORDER BY id DESC LIMIT -1 OFFSET ${rowsMax})`;
 
-export function leftSecretsTable(
-  connection: Writer,
-): Required<Pick<AppStore, 'leftSecrets' | 'formerSecrets'>> {
+export function leftSecretsTable(connection: Writer): Pick<AppStore, 'leftSecrets' | 'formerSecrets'> {
   const all = connection.prepare<LeftSecretRow>(
     'SELECT DISTINCT app_name AS app, name, value FROM app_left_secrets',
   );

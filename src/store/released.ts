@@ -1,5 +1,4 @@
 /** What the store takes from `src/released`. */
-export { phaseOfSafety, safetyOfPhase } from '../released/app-trial.ts';
 export {
   canRecoverLost,
   completedFrom,

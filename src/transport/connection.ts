@@ -9,7 +9,6 @@ import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
 import { encodeReason, longPacketsReason, printableReason } from './close-reasons.ts';
 import { inboundKeepAliveFactor, type TransportLimits } from './limits.ts';
-import { completeWire } from './released.ts';
 import type { SharedTimer } from './shared-timer.ts';
 import { StreamTable } from './stream-table.ts';
 import type { TransportTimers } from './timers.ts';
@@ -53,7 +52,7 @@ export class CarriedConnection implements Connection {
   readonly direction: 'inbound' | 'outbound';
   readonly #options: ConnectionOptions;
   readonly #keepAliveMs: number;
-  #wire: (Wire & Required<Pick<Wire, 'keepNextDatagram'>>) | null;
+  #wire: Wire | null;
   #phase: Phase = 'handshaking';
   #alpn = '';
   #key: ProvenKey = { fingerprint: '', publicKey: '' };
@@ -81,7 +80,7 @@ export class CarriedConnection implements Connection {
     this.id = options.id;
     this.direction = options.direction;
     this.#options = options;
-    this.#wire = completeWire(wire);
+    this.#wire = wire;
     this.#keepAliveMs = limits.keepAliveMs * (options.direction === 'inbound' ? inboundKeepAliveFactor : 1);
     this.#heardAt = timers.monotonicMs();
     this.#deadline = this.#heardAt + options.handshakeTimeoutMs;
@@ -156,7 +155,7 @@ export class CarriedConnection implements Connection {
 
   // t[impl flow.repeated-version]
   repeatNextDatagram(): void {
-    const repeat = this.#wire?.keepNextDatagram() ?? null;
+    const repeat = this.#wire?.keepNextDatagram?.() ?? null;
     if (repeat !== null) this.#options.unacknowledged.add(repeat);
   }
 

@@ -75,7 +75,7 @@ export interface Connection {
    */
   onWorn(bytesMax: number, handler: () => void): void;
   /** Over QUIC, the next datagram is sent a second time unless the peer acknowledges it within 25 ms. */
-  repeatNextDatagram?(): void;
+  repeatNextDatagram(): void;
   /** Flushes what is queued (for at most a second), then closes with code and reason. Idempotent. */
   close(code: number, reason: string): void;
 }
@@ -155,7 +155,7 @@ export interface Endpoint {
    * Moves an endpoint with one address to a wildcard that covers it, or back. The port and the open connections stay. Throws `ListenError`, and
    * then listens where it did.
    */
-  moveTo?(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void>;
+  moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void>;
   register(protocol: ProtocolRegistration): Registration;
   /** Exactly one of the handler's methods is called, once, unless cancelled first. Returns how to cancel. */
   dial(

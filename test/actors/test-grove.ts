@@ -4,8 +4,8 @@ import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
 import {
   createGroveSystem,
+  type GroveSystem,
   type GroveSystemOptions,
-  type NodeSystem,
   type SettledRequest,
 } from '../../actors/index.ts';
 import type { ActorFailure } from '../../machines/index.ts';
@@ -28,8 +28,10 @@ import type {
 import { fingerprintOfKey } from '../../src/protocol/index.ts';
 import type { Change, Json, RequestActor } from '../../src/protocol/types.ts';
 import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
+import { noBlocks, plainHost } from '../../src/simulation/world/plain-ports.ts';
 import { SimulatedHooks, SimulatedSecrets } from '../../src/simulation/world/simulated-hooks.ts';
 import { type FlushFile, type NodeStore, openStore } from '../../src/store/index.ts';
+import { brotli } from '../../src/transport/brotli.ts';
 import { createNodeSigner } from '../../src/transport/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { MemoryNetwork, type MemoryTransport } from '../support/memory-network.ts';
@@ -169,7 +171,7 @@ export class TestNode {
   readonly transport: MemoryTransport;
   readonly hooks: SimulatedHooks;
   readonly secrets = new SimulatedSecrets();
-  readonly system: NodeSystem;
+  readonly system: GroveSystem;
   readonly startedMs: number;
   /** Every event since the start. */
   readonly events: StoredEvent[] = [];
@@ -208,13 +210,14 @@ export class TestNode {
         transport: options.wrapTransport?.(this.transport) ?? this.transport,
         store: options.wrapStore?.(this.store) ?? this.store,
         signer: this.signer,
-        host: { networkState: () => '', ...options.host },
+        host: { ...plainHost, ...options.host },
         runner: this.hooks,
         actions: this.hooks,
         changes: this.hooks.changes(this.store.apps),
         secrets: this.secrets,
-        ...(options.verifier && { verifier: options.verifier }),
-        ...(options.blocks && { blocks: options.blocks }),
+        verifier: options.verifier ?? noVerifier(this.clock),
+        blocks: options.blocks ?? noBlocks,
+        compressor: brotli,
       },
       files: options.files ?? {},
       metered: options.metered,
@@ -433,5 +436,21 @@ function randomOf(grove: TestGrove, number: number): Random {
       const hex = Buffer.from(bytes(16)).toString('hex');
       return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20)}`;
     },
+  };
+}
+
+/** Refuses every signed app. */
+function noVerifier(clock: NodeClock): GroveSystemOptions['ports']['verifier'] {
+  const reason = { code: 'app-no-signers', message: 'cannot run: this node verifies no signatures' } as const;
+  return {
+    offer: (_offer, done) => {
+      const timer = clock.setTimeout(() => done({ ok: false, reason }), 0);
+      return () => clock.clearTimeout(timer);
+    },
+    followedBy: () => [],
+    hasSigners: () => false,
+    signers: () => null,
+    watchSigners: () => () => {},
+    unverified: () => null,
   };
 }

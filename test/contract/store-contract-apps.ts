@@ -39,7 +39,6 @@ export function rowOf(name: string, change: Partial<AppRow> = {}): AppRow {
     createdAt: at,
     revision: 1,
     owed: null,
-    held: null,
     filesState: 'unseen',
     difference: null,
     failedStep: null,
@@ -49,7 +48,6 @@ export function rowOf(name: string, change: Partial<AppRow> = {}): AppRow {
     lastGood: null,
     triedParams: [],
     prepared: null,
-    safety: { trial: null, undone: null, hold: null },
     inherited: null,
     ...change,
   };

@@ -15,6 +15,9 @@ import type { Recording } from './recording.ts';
 export function recordLinks(transport: LinkTransport, recording: Recording, name: string): LinkTransport {
   return {
     addresses: () => transport.addresses(),
+    probe: (target, done) => transport.probe(target, done),
+    askIntroduction: (...asked) => transport.askIntroduction(...asked),
+    offerIntroductions: (...offered) => transport.offerIntroductions(...offered),
     setTrust: (judge) => transport.setTrust(judge),
     listen: (accept) => transport.listen((link) => accept(recorded(link, recording, name))),
     dial: (target, handler) =>

@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { nodeSystemOf } from '../../actors/index.ts';
 import type { UploadPiece } from '../../src/ports/index.ts';
 import { refuse } from '../../src/protocol/index.ts';
 import { hexNoise, madeSource, noise } from '../../src/simulation/world/made-source.ts';
@@ -55,7 +54,7 @@ async function upload(
   { source = 'site/', isRefused = (_piece: UploadPiece): boolean => false } = {},
 ) {
   write(files, source);
-  const { uploads } = nodeSystemOf(node.own.system);
+  const { uploads } = node.own.system;
   const put = uploads.put.bind(uploads);
   let bytes = 0;
   const spy = vi.spyOn(uploads, 'put').mockImplementation((pin, piece) => {

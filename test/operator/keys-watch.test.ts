@@ -22,7 +22,15 @@ async function openBusy(text: string | null, meanwhile: (path: string) => void =
   });
   const keys = openAuthorisedKeys({
     dataDirectory,
-    store: { list: () => [], authorise: () => {}, revoke: () => false },
+    store: {
+      list: () => [],
+      authorise: () => {},
+      revoke: () => false,
+      unconfirmed: () => [],
+      setUnconfirmed: () => {},
+      makings: () => [],
+      setMakings: () => {},
+    },
     localFingerprint: null,
     report: (problem) => expect.fail(problem),
     settleMs: 1,

@@ -7,6 +7,9 @@ import type { Link, LinkTransport } from '../../src/ports/index.ts';
 export function withLinks(transport: LinkTransport, change: (link: Link) => Link): LinkTransport {
   return {
     addresses: () => transport.addresses(),
+    probe: (target, done) => transport.probe(target, done),
+    askIntroduction: (...asked) => transport.askIntroduction(...asked),
+    offerIntroductions: (...offered) => transport.offerIntroductions(...offered),
     setTrust: (judge) => transport.setTrust(judge),
     listen: (accept) => transport.listen((link) => accept(change(link))),
     dial: (target, handler) =>

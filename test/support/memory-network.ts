@@ -90,6 +90,14 @@ export class MemoryTransport implements LinkTransport {
   readonly links = new Set<MemoryLink>();
   /** Dials that were started. */
   dials = 0;
+  askIntroduction: LinkTransport['askIntroduction'] = (_address, done) => {
+    let isCancelled = false;
+    this.#network.later(() => isCancelled || done({ fingerprint: null, line: null, bytes: 0 }), 0);
+    return () => {
+      isCancelled = true;
+    };
+  };
+  offerIntroductions: LinkTransport['offerIntroductions'] = () => () => {};
   /** Sees every line this node sends, at the moment it does. */
   onSend: ((line: Uint8Array) => void) | null = null;
   /** Sees every frame for files that this node sends, and returns the frame that travels; null for none. */

@@ -2,12 +2,11 @@
 import type { AppChanges, AppTask, ChangeFailure, ChangeHandler, RunningTask } from '../../ports/index.ts';
 import { change, compare, confirm, forget, prepare, recover, undo } from './change-steps.ts';
 import { diagnose } from './diagnose-steps.ts';
-import { beginsOf, completeActions } from './released.ts';
 import { type AppChangesParts, drive, type Steps, TaskRun } from './task-run.ts';
 
 export type { AppChangesParts };
 
-export interface ClosableChanges extends Required<AppChanges> {
+export interface ClosableChanges extends AppChanges {
   /** Cancels every task, and calls `done` when unchecked files are back. */
   close(done: () => void): void;
 }
@@ -17,9 +16,8 @@ interface Queued {
   readonly begin: () => void;
 }
 
-export function createAppChanges(given: AppChangesParts): ClosableChanges {
-  const parts = { ...given, actions: completeActions(given.actions) };
-  const systemParts = { ...given, actions: completeActions(given.systemActions ?? given.actions) };
+export function createAppChanges(parts: AppChangesParts): ClosableChanges {
+  const systemParts = { ...parts, actions: parts.systemActions ?? parts.actions };
   const partsFor = ({ definition }: AppTask) => (definition.user === undefined ? parts : systemParts);
   /** By app, and for the diagnoses of each app. The first task of a queue runs. */
   const queues = new Map<string, Queued[]>();
@@ -33,8 +31,11 @@ export function createAppChanges(given: AppChangesParts): ClosableChanges {
     steps: (run: TaskRun) => Steps<ChangeFailure | null>,
     queueName = request.definition.name,
   ): RunningTask {
-    const run = new TaskRun(partsFor(request), request, beginsOf(handler), () =>
-      handler.commandSucceeded?.(),
+    const run = new TaskRun(
+      partsFor(request),
+      request,
+      (step) => handler.begins?.(step) ?? null,
+      () => handler.commandSucceeded?.(),
     );
     const queue = queues.get(queueName) ?? [];
     let isCancelled = false;

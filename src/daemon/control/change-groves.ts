@@ -8,7 +8,7 @@ import type { LinkRecord } from '../../../machines/supervisor/supervisor-context
 import type { GroveCommand, ResultOf } from '../../operator/index.ts';
 import { accepts, closeCodes, guarded, invitersOf, printable } from '../../protocol/index.ts';
 import type { RequestActor } from '../../protocol/types.ts';
-import { type CompleteSources, type ControlSources, completeSources } from './control-sources.ts';
+import type { ControlSources } from './control-sources.ts';
 import { connectedPeers, currentPayload } from './grove-view.ts';
 import { rolloutOf } from './rollout.ts';
 
@@ -53,7 +53,7 @@ export async function foundAgain(
     ...accepting
   }: Omit<Extract<GroveCommand, { type: 'found-again' }>, 'type'> = {},
 ): Promise<SettledRequest> {
-  const leader = accepts(accepting, 'leader-heard') ? null : await heardLeader(completeSources(parts));
+  const leader = accepts(accepting, 'leader-heard') ? null : await heardLeader(parts);
   if (leader !== null)
     return guarded('leader-heard', { label: printable(leader.label, 64) }, { leader_heard: true });
   const request = { requestId: nanoid(), actor, from, keepsLeader };
@@ -68,7 +68,7 @@ async function takeTurns(work: Iterator<void>): Promise<void> {
 
 // g[impl membership.found-again]
 /** The leader, if it is linked with this node or its reports arrive over other members. */
-async function heardLeader(parts: CompleteSources): Promise<{ readonly label: string } | null> {
+async function heardLeader(parts: ControlSources): Promise<{ readonly label: string } | null> {
   const payload = currentPayload(parts);
   const leader = payload?.members.find(({ fp }) => fp === payload.leader_fp);
   if (leader === undefined || leader.fp === parts.ownFingerprint) return null;
@@ -81,10 +81,10 @@ async function heardLeader(parts: CompleteSources): Promise<{ readonly label: st
 
 /** A link over QUIC outlives a killed peer by half a minute. The peer's address on it takes a second handshake, also through a NAT. */
 function isAlive(
-  { dial, carrierOf }: CompleteSources,
+  { dial, carrierOf }: ControlSources,
   { linkId, address, fingerprint }: LinkRecord,
 ): Promise<boolean> {
-  if (dial === undefined || carrierOf(linkId) !== 'quic') return Promise.resolve(true);
+  if (dial === undefined || carrierOf?.(linkId) !== 'quic') return Promise.resolve(true);
   return new Promise((resolve) => {
     dial(
       { address, fingerprint },

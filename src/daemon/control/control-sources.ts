@@ -1,29 +1,12 @@
 /** The parts of a node that operator requests read from. */
-import { completeStore, type GroveSystem, type NodeSystem, nodeSystemOf } from '../../../actors/index.ts';
+import type { GroveSystem } from '../../../actors/index.ts';
 import type { KeptFiles } from '../../apps/index.ts';
 
 import type { Problem, RefusedMachine } from '../../operator/index.ts';
-import type { Clock, CompleteStore, GroveStore, LinkTransport } from '../../ports/index.ts';
-import { completeParts, type OptionalPart } from '../released.ts';
+import type { Clock, GroveStore, LinkTransport } from '../../ports/index.ts';
 import type { InvitedDials } from './invited-dials.ts';
 
-/** Inside the control, the system and the store have every member. */
-export interface ControlSources extends GivenSources {
-  readonly system: NodeSystem;
-  readonly store: CompleteStore;
-}
-
-export type CompleteSources = ControlSources & Required<Pick<GivenSources, OptionalPart>>;
-
-/** For the functions that programs call. The result is no copy, because a join can move the node off loopback. */
-export function completeSources(given: GivenSources): CompleteSources {
-  return completeParts(given, {
-    system: nodeSystemOf(given.system),
-    store: completeStore(given.store),
-  });
-}
-
-export interface GivenSources {
+export interface ControlSources {
   readonly system: GroveSystem;
   readonly store: GroveStore;
   readonly clock: Clock;

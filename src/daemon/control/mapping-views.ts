@@ -1,10 +1,10 @@
 /** Answers `grove mappings`: whether the value of each followed param has reached its app. */
 import { type AppStatus, appStatus, storedSigns } from '../../apps/rules/index.ts';
 import type { MappingState, MappingView } from '../../operator/index.ts';
-import type { CompleteStore, FilesState, MappingRow, OperationKind } from '../../ports/index.ts';
+import type { FilesState, GroveStore, MappingRow, OperationKind } from '../../ports/index.ts';
 import type { Sources } from './own-values.ts';
 
-export function mappingViews(apps: CompleteStore['apps'], sources: Sources): readonly MappingView[] {
+export function mappingViews(apps: GroveStore['apps'], sources: Sources): readonly MappingView[] {
   const known = new Map<string, MappedApp | null>();
   const running = apps.running();
   return apps.mappings().map((mapping) => {
@@ -32,7 +32,7 @@ export interface MappedApp {
 }
 
 function mappedAppOf(
-  apps: CompleteStore['apps'],
+  apps: GroveStore['apps'],
   app: string,
   running: OperationKind | undefined,
 ): MappedApp | null {

@@ -2,6 +2,7 @@
 import type { Refusal, Result } from '../../protocol/types.ts';
 import { entries } from '../contract/methods.ts';
 import type { DebugReport, Reloaded } from '../contract/results.ts';
+import { refuse } from '../errors.ts';
 import { auditLinesDefault } from '../limits.ts';
 import { implement, type Method } from '../method.ts';
 import { refuseBelow } from '../roles.ts';
@@ -34,6 +35,7 @@ export const serverMethods = [
   }),
 
   implement('/server/feed', async (call) => {
+    if (call.openFeed === undefined) return refuse('requirements_invalid', 'no feed can be opened here');
     const opened = await call.openFeed();
     return opened.ok ? { ok: true, value: {} } : opened;
   }),

@@ -13,7 +13,7 @@ import {
 } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Value } from '../../protocol/types.ts';
 import { naturalOrder, secretIn } from '../../text/index.ts';
-import type { CompleteControl } from '../control.ts';
+import type { NodeControl } from '../control.ts';
 import type { Published } from './types.ts';
 
 /** Notes about one change, and the members and the params in one note. */
@@ -22,7 +22,7 @@ const valueCharactersMax = 48;
 
 // i[impl settings.unfollowed]
 export function unfollowedNames(
-  { changes: control }: CompleteControl,
+  { changes: control }: NodeControl,
   before: Payload,
   changes: readonly HistoryChange[],
 ): Pick<Published, 'unfollowed'> {
@@ -42,7 +42,7 @@ export function unfollowedNames(
 
 // i[impl settings.empty-required]
 export function emptyRequired(
-  { changes: control }: CompleteControl,
+  { changes: control }: NodeControl,
   after: Payload,
   changes: readonly HistoryChange[],
 ): Pick<Published, 'empty_required'> {
@@ -56,7 +56,7 @@ export function emptyRequired(
 // i[impl settings.group-effects]
 /** The values that change for each member whose groups change. Members with the same changes share a note. */
 export function regroupedNotes(
-  control: CompleteControl,
+  control: NodeControl,
   before: Payload,
   after: Payload,
   changes: readonly HistoryChange[],
@@ -82,7 +82,7 @@ export function regroupedNotes(
     : notes;
 }
 
-function changedValuesText(control: CompleteControl, before: Payload, after: Payload, fp: string): string {
+function changedValuesText(control: NodeControl, before: Payload, after: Payload, fp: string): string {
   if (groupsOf(before, fp).join() === groupsOf(after, fp).join()) return '';
   const [earlier, later] = [readableValues(before, fp), readableValues(after, fp)];
   const open = (payload: Payload, value: Value | undefined) =>

@@ -12,7 +12,7 @@ import {
   readableValues,
 } from '../../protocol/index.ts';
 import type { Change, Payload, SettingsEdit, Value } from '../../protocol/types.ts';
-import type { CompleteControl } from '../control.ts';
+import type { NodeControl } from '../control.ts';
 import type { Refused } from '../errors.ts';
 import { isReadAlikeByOlder } from '../released.ts';
 import { someOf } from './change-effects.ts';
@@ -47,7 +47,7 @@ export function refuseUnclearHours(windows: ReadonlySet<string>, held: Payload, 
 
 /** The members whose program knows fewer spellings. Empty unless the grove or the change has a newer spelling. */
 export async function membersBehindHours(
-  control: CompleteControl,
+  control: NodeControl,
   windows: ReadonlySet<string>,
   change: Change,
 ): Promise<readonly NamedMember[]> {
@@ -64,7 +64,7 @@ export async function membersBehindHours(
 // i[impl window.guarded]
 /** A member also gets other hours with another group, and with its first app that has this window. */
 export function refuseNewerHours(
-  control: CompleteControl,
+  control: NodeControl,
   behind: readonly NamedMember[],
   before: Payload,
   after: Payload,
@@ -107,10 +107,7 @@ export function hoursAsRead(windows: ReadonlySet<string>, change: Change): Pick<
 
 // g[impl trial.hours]
 /** Opening one site's window for an urgent fix must work also while a trial has new hours for all sites. */
-export function triedHoursOf(
-  { changes }: CompleteControl,
-  { trial }: Payload,
-): Pick<SettingsEdit, 'triedHours'> {
+export function triedHoursOf({ changes }: NodeControl, { trial }: Payload): Pick<SettingsEdit, 'triedHours'> {
   if (trial === undefined) return {};
   const tried = new Set([...trial.set, ...trial.unset].map(({ name }) => name));
   const triedHours = changes.reportedWindows().filter((name) => tried.has(name));
@@ -122,7 +119,7 @@ function editOf(change: Change): SettingsEdit {
 }
 
 /** The params that a local or a signed app has as its window. */
-export function windowParams(control: CompleteControl, change: Change): ReadonlySet<string> {
+export function windowParams(control: NodeControl, change: Change): ReadonlySet<string> {
   const held = control.version();
   if (change.kind !== 'settings' || !held.ok) return new Set();
   return new Set([
@@ -140,7 +137,7 @@ function hoursIn(payload: Payload, windows: ReadonlySet<string>): readonly Value
   return [...allValues(payload), ...(payload.trial?.set ?? [])].filter(({ name }) => windows.has(name));
 }
 
-function hoursByMember({ changes }: CompleteControl, payload: Payload) {
+function hoursByMember({ changes }: NodeControl, payload: Payload) {
   const apps = appValues(payload);
   const names = new Set([
     ...changes.reportedWindows(),

@@ -3,12 +3,12 @@ import { appOfParam, readSignedApp } from '../../protocol/index.ts';
 import type { HistoryChange, Refusal, Result } from '../../protocol/types.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import type { ListedChange, ListedVersion } from '../contract/results.ts';
-import type { CompleteControl, HistoryEntry } from '../control.ts';
+import type { HistoryEntry, NodeControl } from '../control.ts';
 import type { Release } from '../fleet-control.ts';
 import { whoAsked } from '../who-asked.ts';
 
 export async function listHistory(
-  control: CompleteControl,
+  control: NodeControl,
   { limit, before_seq, name }: ParamsOf<'/grove/history'>,
 ): Promise<Result<readonly ListedVersion[], Refusal>> {
   const history = await control.history({

@@ -97,10 +97,6 @@ function wideningOf(
 ): Result<Widening | null, Refusal> {
   if (verdict === 'failed')
     return refuse('requirements_invalid', `trial ${id} has failed: ${reason}`, { trial: id });
-  if (!control.canWiden)
-    return refuse('requirements_invalid', 'this node cannot widen a trial: promote or abort it', {
-      trial: id,
-    });
   if (request === undefined) {
     if (waves.some(({ state }) => state === 'planned')) return { ok: true, value: control.nextWave() };
     const message = `trial ${id} has no planned wave left: name members, a group, a number or a share such as 50%`;

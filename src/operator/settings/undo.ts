@@ -25,7 +25,7 @@ import type { Payload, Place, Refusal, Result, SettingsEdit } from '../../protoc
 import { spanText } from '../../text/index.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { ParamsOf } from '../contract/methods.ts';
-import type { CompleteControl, HistoryEntry } from '../control.ts';
+import type { HistoryEntry, NodeControl } from '../control.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { publishWayBack } from './followed-values.ts';
 import { editGroups } from './groups.ts';
@@ -75,7 +75,7 @@ export async function undoVersion(call: Caller, request: UndoRequest): Promise<R
 }
 
 async function meantVersion(
-  control: CompleteControl,
+  control: NodeControl,
   held: Payload,
   { seq, failed_on }: UndoRequest,
 ): Promise<Result<number, Refusal>> {
@@ -302,7 +302,7 @@ function undoGroups(
 
 /** Newest first, without the versions that were set aside. */
 async function entriesOf(
-  control: CompleteControl,
+  control: NodeControl,
   limit: number,
   beforeSeq?: number,
 ): Promise<readonly HistoryEntry[]> {

@@ -329,6 +329,16 @@ export class SimulatedHooks implements HookRunner, AppActions {
     });
   }
 
+  stopUnits: AppActions['stopUnits'] = (_request, done) => {
+    done({ ok: true, result: [] });
+    return () => {};
+  };
+
+  probeHttp: AppActions['probeHttp'] = (_request, done) => {
+    done({ ok: false, failure: { kind: 'cannot_start', message: 'this node cannot make HTTP requests' } });
+    return () => {};
+  };
+
   /** Null for a dead process, whose calls have no effect. */
   get #machine(): ModelledMachine | null {
     return this.#host.isDead() ? null : (this.#host.machine?.() ?? null);

@@ -18,7 +18,7 @@ import {
   prepareMark,
   settledPhase,
 } from '../../apps/rules/index.ts';
-import type { AppChange, AppRow, CompleteAppStore } from '../../ports/app-store.ts';
+import type { AppChange, AppRow, AppStore } from '../../ports/app-store.ts';
 import type { NotesStore } from '../../ports/grove-notes.ts';
 import type { RecordedApp } from '../../ports/store-care.ts';
 import { assert } from '../../protocol/index.ts';
@@ -29,9 +29,9 @@ import { digestOf } from './recorded-apps.ts';
 /** The store of apps, in which an app that a healing has lost is revived when its definition comes back. */
 export function revivingApps(
   connection: Connection,
-  apps: CompleteAppStore,
+  apps: AppStore,
   notes: Pick<NotesStore, 'notes' | 'keepNotes'>,
-): CompleteAppStore {
+): AppStore {
   const created = ({ name }: AppDefinition, create: () => void) =>
     connection.write(() => {
       create();
@@ -56,7 +56,7 @@ export function revivingApps(
 }
 
 // g[impl healing.apps]
-function reviveApp(apps: CompleteAppStore, recorded: RecordedApp): void {
+function reviveApp(apps: AppStore, recorded: RecordedApp): void {
   const { name: app, hasWorked, hold, unconfirmed, restored = null } = recorded;
   const row = (): AppRow => {
     const stored = apps.app(app);
@@ -113,7 +113,7 @@ function preparedMark(definition: AppDefinition, { digest, isPrepared }: Recorde
 }
 
 /** The recorded values that this definition can use. */
-function valuesFor(apps: CompleteAppStore, { name: app, params }: AppDefinition, recorded: RecordedApp) {
+function valuesFor(apps: AppStore, { name: app, params }: AppDefinition, recorded: RecordedApp) {
   return recorded.values.flatMap(({ name, isSecret, isOwn, kept }) => {
     if (!params.some((param) => param.name === name && param.secret === isSecret)) return [];
     if (typeof kept !== 'string') return [{ name, ...kept }];

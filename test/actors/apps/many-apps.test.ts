@@ -1,7 +1,6 @@
 /** What the leader knows of a site with 30 apps of 20 params each, whose reports pass a hub. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { changeControl } from '../../../src/daemon/control/change-control.ts';
-import { completeSources } from '../../../src/daemon/control/control-sources.ts';
 import { fleetControl } from '../../../src/daemon/control/fleet-control.ts';
 import { sharedSettings } from '../../../src/simulation/reference-fleet.ts';
 import { SimulatedSigners } from '../../../src/simulation/world/simulated-signers.ts';
@@ -50,7 +49,7 @@ async function publish(values: readonly (readonly [string, string])[]): Promise<
 }
 
 function sourcesOf({ system, store, clock, startedMs, fingerprint: ownFingerprint }: TestNode) {
-  return completeSources({ system, store, clock, startedMs, ownFingerprint, loopbackOnly: false });
+  return { system, store, clock, startedMs, ownFingerprint, loopbackOnly: false };
 }
 
 const siteAsSeenBy = (node: TestNode) =>

@@ -2,7 +2,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createNodeControl } from '../../../src/daemon/control/node-control.ts';
 import { settingsOf } from '../../../src/operator/index.ts';
-import { chooseTrialMembers } from '../../../src/released/trial-members.ts';
 import { paramOf } from '../apps/app-fixture.ts';
 import {
   actor,
@@ -208,24 +207,6 @@ describe('the evidence for a change', () => {
     });
     grove.advance(10_000);
     expect(other.param('motto')).toBe('new');
-  });
-});
-
-// g[verify trial.choice]
-it('chooses reachable members whose apps follow a changed param, and the leader last', async () => {
-  await install(shop(), [leader, one, two]);
-  await install(shop({ follow: { release: 'motto' } }), [other]);
-  const { standing, cache } = leader.system;
-  const before = standing === null ? undefined : cache.get(standing.version)?.payload;
-  if (before === undefined) throw new Error('no payload');
-  const after = { ...before, params: [{ name: 'release', kind: 'text' as const, value: '1.6' }] };
-  const choose = (count: number) => chooseTrialMembers(leader, before, after, count);
-  expect(choose(3)).toEqual({ ok: true, value: [one, two, leader].map(({ fingerprint }) => fingerprint) });
-  await one.stop();
-  grove.advance(5_000);
-  expect(choose(1)).toEqual({ ok: true, value: [two.fingerprint] });
-  expect(choose(3)).toMatchObject({
-    reason: { message: expect.stringContaining('only 2 reachable members') },
   });
 });
 

@@ -3,9 +3,8 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import type { ControlSources } from '../../../src/daemon/control/control-sources.ts';
 import { createTrialControl } from '../../../src/daemon/control/trial-control.ts';
 import { trialStatusOf } from '../../../src/daemon/control/trial-view.ts';
-import type { CompleteControl } from '../../../src/operator/control.ts';
+import type { NodeControl } from '../../../src/operator/control.ts';
 import { readTrial } from '../../../src/operator/settings/trial.ts';
-import { chooseTrialMembers } from '../../../src/released/trial-members.ts';
 import { StoreError } from '../../../src/store/index.ts';
 import { create, paramOf } from '../apps/app-fixture.ts';
 import { rollout, type TestNode, until } from '../test-grove.ts';
@@ -322,25 +321,6 @@ describe('a secret for some readers', () => {
     await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }));
   });
 
-  // g[verify levels.unread-secret]
-  it('gets trial members only from the readers of its old or new value', async () => {
-    const held = () => {
-      const { standing, cache } = leader.system;
-      const payload = standing === null ? undefined : cache.get(standing.version)?.payload;
-      if (payload === undefined) throw new Error('no payload');
-      return payload;
-    };
-    const before = held();
-    await tryEdit(keyFor(one), true, ['the key that is tried']);
-    grove.advance(bakeMs + 20_000);
-    expect(await status()).toMatchObject({ state: 'promoted', verdict: 'passed' });
-    expect((await status()).failing_otherwise?.toSorted()).toEqual(['node-3', 'node-4']);
-    expect(chooseTrialMembers(leader, before, held(), 1)).toEqual({ ok: true, value: [one.fingerprint] });
-    expect(chooseTrialMembers(leader, before, held(), 2)).toMatchObject({
-      reason: { details: { found: 1 } },
-    });
-  });
-
   it('fails its trial on a member that it takes the secret from', async () => {
     await tryEdit(keyFor(two), true, ['the key that is tried']);
     grove.advance(20_000);
@@ -393,9 +373,7 @@ it('an aborted trial keeps the output that made it fail, for every role but read
   await install(shop({ tell_leader: true }), [one]);
   await tryRelease('confirm');
   grove.advance(2 * bakeMs);
-  const control = createTrialControl(
-    partsOf(leader) as unknown as ControlSources,
-  ) as unknown as CompleteControl;
+  const control = createTrialControl(partsOf(leader) as unknown as ControlSources) as unknown as NodeControl;
   const asked = (role: 'read' | 'publish') => until(grove, readTrial({ control, role }));
   const outputs = [{ app: 'shop', fingerprint: one.fingerprint, output: 'no such release' }];
   expect(await asked('publish')).toMatchObject({ value: { trial: { state: 'aborted', outputs } } });

@@ -7,7 +7,6 @@ import { rollBack } from '../../../src/operator/settings/rollback.ts';
 import type { DefinitionVerifier } from '../../../src/ports/index.ts';
 import { assert, readSignedApp } from '../../../src/protocol/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
-import { completeControl } from '../../../src/released/complete-control.ts';
 import { SimulatedSigners } from '../../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { makeSigningKey } from '../../apps/signing-key.ts';
@@ -51,7 +50,7 @@ export class ReleaseGrove {
   }
 
   get control() {
-    return completeControl(controlOf(this.leader, {}, new Set()));
+    return controlOf(this.leader, {}, new Set());
   }
 
   node(number: number): TestNode {

@@ -1,2 +1,0 @@
-/** What the changes of apps take from `src/released`. */
-export { beginsOf, completeActions } from '../../released/complete-actions.ts';

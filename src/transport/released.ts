@@ -1,2 +1,0 @@
-/** What the transport takes from `src/released`. */
-export { completeConnection, completeWire } from '../released/complete-transport.ts';
