@@ -14,6 +14,7 @@ export const commitOfRelease = /** @type {const} */ ({
   '0.10.0': 'ff308456',
   '0.11.0': '14efec1f',
   '0.12.0': 'aa2c9481',
+  '0.13.0': '44542c24',
 });
 
 /** @typedef {keyof typeof commitOfRelease} Release */

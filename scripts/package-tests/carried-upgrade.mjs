@@ -20,9 +20,9 @@ fi`;
 /**
  * @param {import('./machines.mjs').Site} site
  * @param {string} deb
- * @param {string} released the package of 0.12.0, with which both machines begin
+ * @param {string} released the package of 0.13.0, with which both machines begin
  */
-export async function tryCarriedUpgrade(site, deb, released = packReleased(deb, site.place, '0.12.0')) {
+export async function tryCarriedUpgrade(site, deb, released = packReleased(deb, site.place, '0.13.0')) {
   const image = makeImage(site, released, 'released-image');
   const [office, clinic] = await Promise.all([
     site.boot('office', 90, image),
@@ -50,7 +50,7 @@ export async function tryCarriedUpgrade(site, deb, released = packReleased(deb, 
   const publish = 'seedling-ctl set app-upgrade-grove --kind app --file upgrade-grove.yaml';
   const tries = () => clinic.run("grep -c ' upgrade grove-node.*[.]1$' /var/log/dpkg.log");
   const before = packageOf(clinic);
-  assert.equal(await clinic.run('seedlingd --version'), '0.12.0');
+  assert.equal(await clinic.run('seedlingd --version'), '0.13.0');
   const newer = await sign(1);
 
   await tryEach(site, {

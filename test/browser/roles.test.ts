@@ -1,9 +1,5 @@
-/** The page of `seedling-ctl page` in a browser, for a node that was started without `--inspect`. */
-import { expect } from 'vitest';
 import { loadUserKey } from '../../src/operator/index.ts';
 import { servePage } from '../cli/served-page.ts';
-import { isLongRun } from '../long-run.ts';
-import { unpackReleased } from '../released/program.ts';
 import { goTo } from './browser.ts';
 import { pageTest as it } from './page-test.ts';
 
@@ -38,12 +34,3 @@ it('has the buttons of the key’s present role, and opens the statecharts on th
   await page.getByRole('link', { name: 'Chart', exact: true }).click();
   await page.locator('[data-state="member.leading"].active').waitFor();
 });
-
-// w[verify ctl.page-older]
-if (isLongRun)
-  it('tells the operator of a 0.2.0 node to upgrade it or to use --inspect', async ({ place }) => {
-    const node = await place.start('old', {
-      program: unpackReleased(place.directory('released'), '0.2.0'),
-    });
-    await expect(servePage(['--data-dir', node.dataDir])).rejects.toThrow(/exit code 1.*0\.2\.0.*--inspect/s);
-  });

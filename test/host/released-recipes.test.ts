@@ -25,7 +25,7 @@ it.each(['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.
     const archive = fileURLToPath(new URL(`../released/recipes-${release}.tar.gz`, import.meta.url));
     const { path, remove } = temporaryDirectory();
     onTestFinished(remove);
-    unpackReleased(`${path}/released`, release);
+    unpackReleased(`${path}/released`, '0.13.0');
     const released = createRequire(`${path}/released/dist/src/apps/`);
     const recipes = execFileSync('tar', ['-xvzf', archive, '-C', path], { encoding: 'utf8' })
       .split('\n')

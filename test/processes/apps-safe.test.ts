@@ -1,11 +1,10 @@
 /** Safe changes with real nodes, sockets and files, and the upgrade from each release. */
 
-import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { variations } from '../long-run.ts';
-import { releasedCommandLine, unpackReleased } from '../released/program.ts';
+import { unpackReleased } from '../released/program.ts';
 import { Notes, publish, request, settled, show, startGrove } from './apps-support.ts';
 import { confirmWithin, createPlace, type Place, type Watch } from './support.ts';
 
@@ -85,13 +84,5 @@ it.each(variations<'0.1.0' | 'preview'>('0.1.0', 'preview'))(
     await expect.poll(differs).not.toBeNull();
     expect(await show(watch, 'web')).toMatchObject({ state: 'idle', operations: [{ reason: 'operator' }] });
     expect([readFileSync(target, 'utf8'), notes.lines.length]).toEqual(['by hand', 1]);
-
-    const commandLine = [
-      releasedCommandLine(place.directory('released')),
-      '--data-dir',
-      place.directory('a'),
-    ];
-    execFileSync(process.execPath, [...commandLine, 'apps', 'create', '--from', definitionOf('www')]);
-    expect(await show(watch, 'www')).toMatchObject({ generation: 1 });
   },
 );

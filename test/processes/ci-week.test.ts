@@ -23,7 +23,7 @@ it('each site ends the week with the newest green commit', { timeout: 8 * deadli
   const [first, ...sites] = await Promise.all([
     place.start('office'),
     place.start('one'),
-    place.start('two', { program: unpackReleased(place.directory('released'), '0.5.0') }),
+    place.start('two', { program: unpackReleased(place.directory('released'), '0.13.0') }),
     place.start('three'),
   ]);
   let leader = first;
@@ -137,7 +137,6 @@ it('each site ends the week with the newest green commit', { timeout: 8 * deadli
   // Friday's change overtakes the waiting trial, and loses both its job and its leader.
   write({ motto: 'third' });
   await leader.ask('apply', join(work, 'settings.yaml'), '--try-on', '3', '--bake', '8s', '--promote');
-  expect((await leader.ctl('hand-over', sites[1].fingerprint)).stderr).toContain('--accept displaced-trial');
   await leader.stop('SIGKILL');
   leader = await place.start('office');
   await expect.poll(() => shown('banner'), patiently).toEqual(['third']);

@@ -1,6 +1,6 @@
 /**
  * The procedures of docs/operating/recovery.md, with the commands read from the page. clinic-8
- * runs version 0.1.0, and the stolen key does its worst before and after.
+ * runs the previous release, and the stolen key does its worst before and after.
  */
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -34,7 +34,7 @@ let program: string;
 
 beforeAll(() => {
   unpacked = createPlace();
-  program = unpackReleased(unpacked.directory('released'), '0.1.0');
+  program = unpackReleased(unpacked.directory('released'), '0.13.0');
 });
 afterAll(() => unpacked.clear());
 
@@ -236,7 +236,6 @@ describe('a stolen leader is ended', () => {
     const params = (await seven.ask('grove', 'params')) as { name: string; readers?: string[] }[];
     const { readers = [] } = params.find(({ name }) => name === 'db-password') ?? {};
     expect(readers).toContain(seven.fingerprint);
-    // clinic-8 runs 0.1.0 and still sends versions to removed members, so only the sealing keeps them out.
     for (const thief of [office, accomplice]) expect(readers).not.toContain(thief.fingerprint);
   }
 
@@ -271,7 +270,7 @@ describe('a stolen leader is ended', () => {
   });
 
   it('without it', async () => {
-    // The founder cannot open this secret, so clinic-8 with 0.1.0 gets an entry without a value.
+    // The founder cannot open this secret, so clinic-8 gets an entry without a value.
     const set = 'grove param set till-key one --kind password --for clinic-8'.split(' ');
     await office.ask(...set);
     await steal();

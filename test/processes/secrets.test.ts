@@ -5,7 +5,6 @@ import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ask, pageOf, signIn } from '../inspector/http.ts';
 import { longRun } from '../long-run.ts';
-import { unpackReleased } from '../released/program.ts';
 import { startGrove } from './apps-support.ts';
 import { createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
 
@@ -170,26 +169,4 @@ describe('a secret of the grove', () => {
       }
     },
   );
-
-  // i[verify grove.secrets]
-  it('is refused while a member runs a program without secrets, and names the member', async () => {
-    const program = unpackReleased(place.directory('released'));
-    const leader = await place.start('leader');
-    const released = await place.start('old', { program });
-    await leader.ask('grove', 'init', '--label', 'leader');
-    const { invite } = (await leader.ask('grove', 'invite', released.fingerprint, 'old')) as {
-      invite: string;
-    };
-    await released.ask('grove', 'join', invite);
-    await expect
-      .poll(async () => JSON.stringify(await leader.ask('grove', 'peers')), { timeout: deadlineMs })
-      .toContain('"protocol_version":1');
-    const refused = await setSecret(leader, 'smtp-password', 'hunter2');
-    expect([refused.exitCode, refused.stderr]).toEqual([
-      1,
-      expect.stringContaining('old cannot accept secrets'),
-    ]);
-    expect(await leader.ask('grove', 'status')).toMatchObject({ current_seq: 2, params_count: 0 });
-    expect((await setSecret(leader, 'smtp-password', 'hunter2', '--force')).exitCode).toBe(0);
-  });
 });

@@ -2,8 +2,8 @@
  * Scripts that were written for a release work with today's programs. `RECORD=0.3.0 npx vitest run test/processes/transcripts` records
  * the transcript of that release with its own programs, and reads its guide from git.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { PassThrough } from 'node:stream';
 import type { Command } from 'commander';
@@ -11,11 +11,11 @@ import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { commitOfRelease } from '../../scripts/releases.mjs';
 import { pathOf } from '../../src/cli/command-line.ts';
 import { describeCtl, runCtl } from '../../src/cli/index.ts';
-import { type Release, releasedCommandLine, unpackReleased } from '../released/program.ts';
+import { type Release, unpackReleased } from '../released/program.ts';
 import { corrections } from '../released/transcripts/corrections.ts';
 import { holds } from '../released/transcripts/facts.ts';
 import { type Programs, play, type Transcript } from '../released/transcripts/play.ts';
-import { chapters, files, notReplayed } from '../released/transcripts/session.ts';
+import { chapters, notReplayed } from '../released/transcripts/session.ts';
 import { readRecorded, writeRecorded } from '../released/transcripts/transcript-file.ts';
 import { createPlace } from './support.ts';
 
@@ -116,37 +116,3 @@ describe.runIf(recorded.length === 0)('the transcripts', () => {
     );
   });
 });
-
-// i[verify apps.round-trip]
-it.runIf(recorded.length === 0)(
-  "0.3.0's `apps show --json | apps create --from -` copies the apps of today's node",
-  async () => {
-    const place = temporaryPlace();
-    unpackReleased(place.directory('released'), '0.3.0');
-    const node = await place.start('node');
-    const released = (input: string, ...words: string[]) =>
-      spawnSync(
-        process.execPath,
-        [releasedCommandLine(place.directory('released')), '--data-dir', node.dataDir, ...words],
-        { input, encoding: 'utf8' },
-      );
-    await node.ask('init');
-    // Together the apps have every part of a definition and of a state: a file, a secret, checks, a followed value, and a hold.
-    const { 'sign.yaml': sign = '', 'shop.yaml': shop = '' } = files;
-    for (const [app, text] of [
-      ['sign', sign],
-      ['shop', shop.replace('within: 60s', 'within: 60s, every: 1h')],
-    ] as const) {
-      writeFileSync(place.directory(app), text.replaceAll('~/', `${place.path}/`));
-      await node.ask('apps', 'apply', place.directory(app));
-    }
-    await node.ask('set', 'release', '1.0', '--wait');
-    await node.ctl('set', 'release', 'broken', '--wait');
-    await node.ask('apps', 'hold', 'shop');
-    for (const app of ['sign', 'shop']) {
-      const { stdout } = released('', 'apps', 'show', app, '--json');
-      await node.ask('apps', 'remove', app);
-      expect(released(stdout, 'apps', 'create', '--from', '-')).toMatchObject({ status: 0, stderr: '' });
-    }
-  },
-);

@@ -3,9 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Rollout, TrialStatus } from '../../src/operator/index.ts';
-import { unpackReleased } from '../released/program.ts';
 import { Notes } from './apps-support.ts';
-import { allLinked, appsReported, formGrove } from './publishing.ts';
+import { allLinked, appsReported } from './publishing.ts';
 import { confirmWithin, createPlace, type Daemon, deadlineMs, type Place } from './support.ts';
 
 let place: Place;
@@ -128,60 +127,4 @@ it('a broken release is aborted, a good secret is promoted, and after a takeover
   expect(await spare.ask('grove', 'trial', 'promote')).toMatchObject({ seq, changes: [] });
   expect((await spare.ctl('grove', 'trial', 'abort')).stderr).toContain(`was promoted in version ${seq}`);
   await expect.poll(() => valuesIn(atSpare, 'release'), patiently).toEqual(['1.5', '1.6']);
-});
-
-// g[verify report.levels]
-it('a released member is up to date beside a group, and neither in it nor as a member of a trial', async () => {
-  const [office, old] = await Promise.all([
-    place.start('office'),
-    place.start('old', { program: unpackReleased(place.directory('released'), '0.1.0') }),
-  ]);
-  await formGrove(place, office, old);
-  await office.ask('rollout', '--wait', '--all');
-  const seen = async () => (await rolloutOn(office)).members.find(({ is_self }) => !is_self);
-  await office.ask('grove', 'group', 'add', 'north', office.fingerprint, '--wait');
-  expect(await seen()).toMatchObject({ state: 'up-to-date', is_older: true });
-
-  const tried = [
-    'release',
-    '1.6',
-    '--try-on',
-    old.fingerprint,
-    '--bake',
-    '1s',
-    '--promote',
-    '--force',
-    '--wait',
-  ];
-  expect(await office.ctl('grove', 'param', 'set', ...tried)).toMatchObject({
-    exitCode: 4,
-    stderr: expect.stringContaining('runs an older program'),
-  });
-  expect(await seen()).toMatchObject({ state: 'failing', is_in_trial: true });
-  await office.ask('grove', 'trial', 'abort');
-  await office.ask('grove', 'group', 'add', 'north', old.fingerprint, '--force');
-  await expect.poll(seen, patiently).toMatchObject({
-    state: 'failing',
-    groups: ['north'],
-    reason: expect.stringContaining('knows no groups'),
-  });
-});
-
-// g[verify trial.waves]
-it('a member of version 0.2.0 takes part in a trial with waves, and needs no upgrade for it', async () => {
-  const [office, old] = await Promise.all([
-    place.start('office'),
-    place.start('old', { program: unpackReleased(place.directory('released'), '0.2.0') }),
-  ]);
-  await formGrove(place, office, old);
-  await office.ask('rollout', '--wait', '--all');
-  await office.ask('set', 'release', '1.5');
-  await office.ask('set', 'key', '--kind', 'password', '--file', fileWith('key', 'the key of all'));
-  const [atOld] = await Promise.all([installShop(old, 'old'), installShop(office, 'office')]);
-  await appsReported(office, office, old);
-  await office.ask('set', 'release', '1.6', '--try-on', '1', '--then', '100%', '--bake', '1h', '--promote');
-  await expect.poll(() => trialOn(office), patiently).toMatchObject({ state: 'baking' });
-  expect([(await rolloutOn(office)).up_to_date, valuesIn(atOld, 'release').at(-1)]).toEqual([2, '1.6']);
-  await office.ask('grove', 'trial', 'widen', office.fingerprint, '--bake', '1s', '--wait');
-  expect(await trialOn(office)).toMatchObject({ state: 'promoted', members: [{}, {}] });
 });

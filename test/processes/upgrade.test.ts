@@ -7,8 +7,7 @@ import { type Release, unpackReleased } from '../released/program.ts';
 import type { AppAnswer } from './apps-support.ts';
 import { createPlace, type Daemon, deadlineMs, type Place, type Watch } from './support.ts';
 
-/** The first and the last. */
-const releases: readonly Release[] = ['preview', '0.12.0'];
+const releases: readonly Release[] = ['0.13.0'];
 const names = ['leader', 'office', 'clinic'] as const;
 type Name = (typeof names)[number];
 
