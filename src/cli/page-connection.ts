@@ -3,7 +3,6 @@
  * asks every few seconds, so the page outlasts a restart of the node. A request is never repeated: it may have changed something.
  */
 import { type OperatorClient, OperatorError, operatorLimits } from '../operator/index.ts';
-import type { Refusal } from '../protocol/types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { safe } from './output.ts';
@@ -16,7 +15,7 @@ export class PageConnection {
   #isLost = false;
   #isClosed = false;
 
-  /** `refused` is called with a failure that waiting does not fix: a revoked key, another node at the address, or an older program. */
+  /** `refused` is called with a failure that waiting does not fix: a revoked key, or another node at the address. */
   constructor(context: CommandContext, refused: (error: Error) => void) {
     this.#context = context;
     this.#refused = refused;
@@ -42,7 +41,7 @@ export class PageConnection {
     const client = await this.#context.reconnect();
     // The node records its actors only while a feed is open. This idle feed lets a later browser see the last publish.
     const feed = await client.openFeed();
-    if (!feed.ok) throw refusalOf(feed.reason);
+    if (!feed.ok) throw new CtlError(exitCodes.refused, feed.reason.code, feed.reason.message);
     feed.value.open({ lineBytesMax: operatorLimits.answerBytesMax, line: () => true, closed: () => {} });
     if (this.#isLost) this.#context.output.note('The node answers again.');
     this.#isLost = false;
@@ -62,12 +61,5 @@ export class PageConnection {
 
 function isLasting(error: Error): boolean {
   if (error instanceof OperatorError) return ['unauthorized', 'wrong_fingerprint'].includes(error.failure);
-  return !(error instanceof CtlError) || error.code === 'unknown_method';
-}
-
-// w[impl ctl.page-older]
-function refusalOf({ code, message }: Refusal): CtlError {
-  const older =
-    'the node runs Grove 0.2.0 or older, and seedling-ctl page needs 0.3.0.\nUpgrade seedlingd there, or start it with --inspect to get its own page.';
-  return new CtlError(exitCodes.refused, code, code === 'unknown_method' ? older : message);
+  return !(error instanceof CtlError);
 }

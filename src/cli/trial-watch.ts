@@ -111,14 +111,9 @@ function hasEnded({ state, promotes }: TrialAnswer): boolean {
   return ['promoted', 'aborted', 'paused'].includes(state) || (state === 'passed' && !promotes);
 }
 
-/** Asks for a trial that is no longer the newest. Null from a node of version 0.2.0, which answers for the newest only. */
+/** Asks for a trial that is no longer the newest. */
 async function askEarlier({ request }: CommandContext, id: number): Promise<TrialAnswer | null> {
-  try {
-    return (await request('/grove/trial', { id })).trial;
-  } catch (error) {
-    if (error instanceof CtlError && error.code === 'invalid_request') return null;
-    throw error;
-  }
+  return (await request('/grove/trial', { id })).trial;
 }
 
 function failureOf({ id, state, reason, text, members }: TrialAnswer, output: Output): CtlError | null {

@@ -1,10 +1,9 @@
 /** What a command says when the node does not know its method or one of its fields, or answers in another form. */
 
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ChangesUnderWay } from '../../src/cli/changes-under-way.ts';
 import { requestOrFail } from '../../src/cli/context.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
-import { ctl } from './ctl.ts';
 
 let node: OperatorNode;
 beforeEach(async () => {
@@ -21,17 +20,4 @@ it.each([
   await expect(requestOrFail(parts, method, params)).rejects.toThrow(
     /older Grove .* upgrade seedlingd there/,
   );
-});
-
-// i[verify client.answers]
-it('an answer of an unknown form ends with exit code 3, and --json shows it as it is', async () => {
-  const foreign = { is_member: 'perhaps' };
-  vi.spyOn(node.control, 'status').mockReturnValue(foreign as never);
-  const argv = ['--data-dir', node.directory, 'grove', 'status'];
-  expect(await ctl(argv)).toEqual({
-    exitCode: 3,
-    stdout: '',
-    stderr: expect.stringContaining('not understood (is_member)'),
-  });
-  expect(JSON.parse((await ctl(['--json', ...argv])).stdout)).toEqual(foreign);
 });

@@ -33,7 +33,7 @@ interface Kinded {
   readonly kind: string;
 }
 
-/** Prints plain values to set and to unset on the grove's level, as nodes of earlier releases answer a revert. */
+/** Prints plain values to set and to unset on the grove's level. */
 export function showDifference(
   output: Output,
   {

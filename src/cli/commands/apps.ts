@@ -24,7 +24,6 @@ import { usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { fields, safe, shownWord, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
-import { isUnknownField } from '../released.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
 import { addDeployCommand } from './deploy-app.ts';
@@ -337,14 +336,8 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
   }
 }
 
-/** A node up to version 0.3.0 refuses `fields`, and has no field that it could hold back. */
-async function askApp(request: CommandContext['request'], app: string): Promise<AnswerOf<'/apps/show'>> {
-  try {
-    return await request('/apps/show', { app, fields: [...knownStateFields] });
-  } catch (error) {
-    if (!isUnknownField(error, 'fields')) throw error;
-    return request('/apps/show', { app });
-  }
+function askApp(request: CommandContext['request'], app: string): Promise<AnswerOf<'/apps/show'>> {
+  return request('/apps/show', { app, fields: [...knownStateFields] });
 }
 
 interface ShownParam extends SourceAnswer {

@@ -1,4 +1,5 @@
 /** `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes nothing. */
+
 import type { Command } from 'commander';
 import { isService, OperatorError } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
@@ -13,8 +14,8 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
 import { count, type Output, safe } from '../output.ts';
+import { askRollout } from '../rollout-watch.ts';
 import { serviceFindings, withServiceCommand } from '../service.ts';
-import { askRolloutIfKnown } from './rollout.ts';
 
 const messageCharactersMax = 2_000;
 
@@ -50,7 +51,7 @@ async function doctor(context: CommandContext): Promise<void> {
 async function askNode(context: CommandContext): Promise<readonly Finding[]> {
   try {
     const status = await context.request('/server/status');
-    const rollout = await askRolloutIfKnown(context);
+    const rollout = await askRollout(context);
     const peers = status.grove.is_member ? await context.request('/grove/peers') : [];
     const answers = { status, rollout, peers };
     return [

@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { exportSettings } from '../../settings/index.ts';
 import { readVersion } from '../apply/read-version.ts';
-import { type CommandContext, ifKnown } from '../context.ts';
+import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { type VersionName, versionName } from '../version-name.ts';
 
@@ -26,7 +26,7 @@ async function exportFile(
   { seq }: { readonly seq?: VersionName },
 ): Promise<void> {
   const payload = await readVersion(request, seq);
-  const exported = payload.groups === undefined ? null : await ifKnown(request('/grove/export'));
+  const exported = payload.groups === undefined ? null : await request('/grove/export');
   const { text, json } = exportSettings(payload, exported?.filled_by_tokens);
   output.result(json);
   if (!output.json) io.stdout.write(text);

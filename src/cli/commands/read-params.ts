@@ -68,7 +68,7 @@ async function listValues({ request, output }: CommandContext): Promise<void> {
   output.line(table(output.style, ['NAME', 'KIND', 'FROM', 'MEMBERS', 'VALUE'], rows));
 }
 
-/** The values of all levels. Null from a released node, which has the grove's level only. */
+/** The values of all levels. Null for a name that the node refuses, and outside a grove. */
 export function allValues(
   request: CommandContext['request'],
   name?: string,
@@ -82,7 +82,7 @@ export async function someValues(
   name: string,
   on: string | undefined,
 ): Promise<readonly ValueAnswer[]> {
-  // Without `name` the answer lists the readers of every secret. Older nodes refuse that field.
+  // Without `name` the answer lists the readers of every secret.
   const ofLevel = await unlessRefused(request('/grove/params', { on, name }));
   const value = ofLevel?.find((param) => param.name === name);
   if (on !== undefined && value !== undefined) return [value];
@@ -96,8 +96,7 @@ async function unlessRefused<Answer>(asked: Promise<Answer>): Promise<Answer | n
     return await asked;
   } catch (error) {
     // The request that follows reports a bad name in the words of a change.
-    if (error instanceof CtlError && ['unknown_method', 'invalid_request', 'not_found'].includes(error.code))
-      return null;
+    if (error instanceof CtlError && ['invalid_request', 'not_found'].includes(error.code)) return null;
     throw error;
   }
 }

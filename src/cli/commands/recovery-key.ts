@@ -119,14 +119,9 @@ async function createRecoveryKey(
   await tellUnheard(context, 'the key protects them once they have this version');
 }
 
-/** The key that the node made for a standby or a hand-over. Nodes of earlier releases make none. */
+/** The key that the node made for a standby or a hand-over. */
 async function keptSeed({ request }: CommandContext): Promise<string | null> {
-  try {
-    return (await request('/grove/recovery-key/read')).seed;
-  } catch (error) {
-    if (error instanceof CtlError && error.code === 'unknown_method') return null;
-    throw error;
-  }
+  return (await request('/grove/recovery-key/read')).seed;
 }
 
 /** Warns about members without a link to this node, and adds `what` they may have done meanwhile. */

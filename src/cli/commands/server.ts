@@ -7,9 +7,10 @@ import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
 import { duration, fields, safe, shownWord, showWarnings, table } from '../output.ts';
+import { askRollout } from '../rollout-watch.ts';
 import { wholeNumber } from './grove.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
-import { askRolloutIfKnown, showSentences } from './rollout.ts';
+import { showSentences } from './rollout.ts';
 
 export function addServerCommands(program: Command, run: Run): void {
   program
@@ -52,7 +53,7 @@ async function ping({ request, output }: CommandContext): Promise<void> {
 /** The sentences about the grove come first in a pipe, and last on a terminal, next to the prompt. */
 async function status(context: CommandContext): Promise<void> {
   const { request, output } = context;
-  const rollout = await askRolloutIfKnown(context);
+  const rollout = await askRollout(context);
   const node = await request('/server/status');
   output.result(rollout === null ? node : { ...(node as object), rollout });
   if (output.json) return;

@@ -117,8 +117,7 @@ async function revertParams(
   const { output } = context;
   const answer = showPromotionFirst(output, reverted);
   const { seq, set, unset, changes } = answer;
-  // A released node answers without `changes`.
-  if (changes === undefined || changes.length === 0) showDifference(output, { set, unset }, current);
+  if (changes.length === 0) showDifference(output, { set, unset }, current);
   else showApplied(output, inTense(changes, options), current);
   showSecretsLeft(output, answer, version);
   const warnings = answerWarnings(answer);

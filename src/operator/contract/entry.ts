@@ -17,47 +17,26 @@ export interface Entry {
   readonly paged?: true | string;
   /** Called at the first request: schemas take memory, and a node is asked for few of its methods. */
   readonly params: () => z.ZodType;
-  readonly result: ResultTypes<unknown, unknown>;
+  readonly result: ResultTypes<unknown>;
 }
 
-/** Carries two types for the compiler. At run time it is empty. */
-export interface ResultTypes<Result, Answer> {
-  readonly ofThisRelease?: Result;
-  readonly ofAnyRelease?: Answer;
+/** Carries a type for the compiler. At run time it is empty. */
+export interface ResultTypes<Result> {
+  readonly type?: Result;
 }
 
-/**
- * Declares a method's result. `Later` names the required fields, at any depth, that an earlier release does not give. The handler
- * must return these fields. The command line must work without them, because it may talk to an older node.
- */
-export function result<Result, Later extends FieldIn<Result> = never>(): ResultTypes<
-  Result,
-  Lacking<Result, Later>
-> {
+/** Declares a method's result. */
+export function result<Result>(): ResultTypes<Result> {
   return {};
 }
 
-type Scalar = string | number | boolean | null | undefined;
-
-/** The names of all fields of a value, at any depth. */
-type FieldIn<Value> = Json extends Value
-  ? never
-  : Value extends Scalar
-    ? never
-    : Value extends readonly (infer Item)[]
-      ? FieldIn<Item>
-      : { [Field in keyof Value]-?: Field | FieldIn<Value[Field]> }[keyof Value];
-
-/** The value with the fields `Later` optional, at any depth. */
-export type Lacking<Value, Later> = Json extends Value
+export type Plain<Value> = Json extends Value
   ? Value
-  : Value extends Scalar
+  : Value extends string | number | boolean | null | undefined
     ? Value
     : Value extends readonly (infer Item)[]
-      ? readonly Lacking<Item, Later>[]
-      : { [Field in keyof Value as Exclude<Field, Later>]: Lacking<Value[Field], Later> } & {
-          [Field in keyof Value as Extract<Field, Later>]?: Lacking<Value[Field], Later>;
-        };
+      ? readonly Plain<Item>[]
+      : { [Field in keyof Value]: Plain<Value[Field]> };
 
 /** The input of a schema with read-only lists. A schema that takes any input, as that of an app's definition, takes any object. */
 export type Sendable<Input> = unknown extends Input
