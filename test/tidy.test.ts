@@ -164,12 +164,6 @@ describe('the check of imports', () => {
       "import { type A, b } from '../store/open.ts';",
     ],
     ['a value of a contract file', 'actors/a.ts', "import { b } from '../src/operator/control.ts';"],
-    [
-      'released code in a layer that needs none',
-      'machines/a.ts',
-      "import { b } from '../src/released/b.ts';",
-    ],
-    ['released code past its one importer', 'src/cli/a.ts', "import type { B } from '../released/b.ts';"],
     ['a file in no layer', 'src/elsewhere/a.ts', 'export const a = 1;'],
   ])('finds %s', (_title, path, text) => {
     expect(checkImports(treeOf({ [path]: `${text}\n` }))).toEqual([

@@ -5,16 +5,7 @@
 
 import type { SendVersion } from '../../machines/peer/peer-events.ts';
 import type { Link } from '../../src/ports/index.ts';
-import {
-  announceFirstBytesMax,
-  closeCodes,
-  countedValues,
-  jsonValuesMax,
-  lineBytesMax,
-  payloadBytesMax,
-  readCapacity,
-  tooOldForCapacity,
-} from '../../src/protocol/index.ts';
+import { announceFirstBytesMax, lineBytesMax } from '../../src/protocol/index.ts';
 import type { HelloMessage } from '../../src/protocol/types.ts';
 import type { Inbox } from '../inbox.ts';
 import type { CachedPayload, PayloadCache } from '../payloads/payload-cache.ts';
@@ -64,15 +55,7 @@ export class PayloadSender {
     const payload = cache.get(wanted);
     // The line of an old payload may be evicted from memory. The tree has already sent its successor to this link.
     if (payload === null) return;
-    const isOlder = wire.greeting?.large !== true;
-    // g[impl capacity.older-programs]
-    if (isOlder && readCapacity(payload.signed.payload) !== undefined) {
-      const isJoining = wire.greeting?.our_seq === 0;
-      if (isJoining) link.close(closeCodes.aborted, tooOldForCapacity);
-      // An older peer closes the link on an oversized payload, and then could not report its release to the leader.
-      if (isJoining || !fitsDefault(payload)) return;
-    }
-    const { line, size } = this.#lineOf(payload, wanted, isOlder);
+    const { line, size } = this.#lineOf(payload, wanted);
     if (needsSlot && !slots.ask(link.id, size, inbox.callback('slot.freed', this.sendHeld))) {
       this.#held = wanted;
       return;
@@ -83,16 +66,12 @@ export class PayloadSender {
   }
 
   /** A patch from the peer's version where there is one, and else the whole payload. */
-  #lineOf(payload: CachedPayload, { base, baseSeq = 0 }: SendVersion, isOlder: boolean) {
+  #lineOf(payload: CachedPayload, { base, baseSeq = 0 }: SendVersion) {
     const { cache } = this.#parts;
-    const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload, isOlder);
+    const patch = base === null ? null : cache.patchFrom({ seq: baseSeq, hash: base }, payload);
     const line = patch ?? payload.line;
     // After an outage all members catch up together, so a long patch from an older base needs a send slot like a whole payload.
     const isLongCatchUp = base !== payload.patch?.base && line.length > announceFirstBytesMax;
     return { line, size: { bytes: line.length, isWhole: patch === null || isLongCatchUp } };
   }
-}
-
-function fitsDefault({ canonical, payload }: CachedPayload): boolean {
-  return canonical.length <= payloadBytesMax && countedValues(payload) <= jsonValuesMax;
 }

@@ -9,7 +9,6 @@ import {
   type PayloadDigest,
   payloadBytesLeaderMax,
   payloadView,
-  peekCapacity,
   readCapacity,
   splicesMaxOf,
   versionLineBytes,
@@ -62,9 +61,8 @@ export interface PayloadCache {
   patch(payload: CachedPayload, previous: Version, received?: PatchLine): PatchLine | null;
   /**
    * The line that makes `payload` of the payload `base`. Null when the history lacks `base`, or when the whole line is shorter.
-   * `isForOlder`: the peer reads no line that names a capacity.
    */
-  patchFrom(base: Version, payload: CachedPayload, isForOlder?: boolean): Uint8Array | null;
+  patchFrom(base: Version, payload: CachedPayload): Uint8Array | null;
 }
 
 /** A leader uses its own key, even if an old store lacks it. */
@@ -76,7 +74,7 @@ export function createPayloadCache(
   const entries = new Map<string, CachedPayload>();
   /** The last entry of the cache. */
   let latest: CachedPayload | null = null;
-  /** The results of `patchFrom` for one payload, by their base and their reader. */
+  /** The results of `patchFrom` for one payload, by their base. */
   let catchUps = { payload: latest as CachedPayload | null, lines: new Map<string, Uint8Array | null>() };
 
   function keep(payload: CachedPayload): CachedPayload {
@@ -122,19 +120,18 @@ export function createPayloadCache(
   }
 
   // g[impl gossip.patch]
-  function patchFrom(version: Version, payload: CachedPayload, isForOlder = false): Uint8Array | null {
+  function patchFrom(version: Version, payload: CachedPayload): Uint8Array | null {
     const { patch } = payload;
-    if (patch?.base === version.hash && !(isForOlder && peekCapacity(patch.line) !== undefined))
-      return patch.line;
+    if (patch?.base === version.hash) return patch.line;
     const isFull =
       catchUps.lines.size >= catchUpsMax || bytesOf([...catchUps.lines.values()]) > catchUpBytesMax;
     if (catchUps.payload !== payload || isFull) catchUps = { payload, lines: new Map() };
-    const key = `${version.hash} ${isForOlder}`;
+    const key = version.hash;
     const known = catchUps.lines.get(key);
     if (known !== undefined) return known;
     const base = findBase(version);
     if (base === null) return null;
-    const line = encodePatch(base, payload, isForOlder);
+    const line = encodePatch(base, payload);
     const shorter = line.length < payload.lineBytes ? line : null;
     catchUps.lines.set(key, shorter);
     return shorter;
@@ -151,14 +148,10 @@ export function createPayloadCache(
     return { hash, payload, canonical: work.digestPayload(payload).canonical };
   }
 
-  function encodePatch(
-    base: PatchBase,
-    { canonical, signed }: CachedPayload,
-    isForOlder = false,
-  ): Uint8Array {
+  function encodePatch(base: PatchBase, { canonical, signed }: CachedPayload): Uint8Array {
     const capacityBytes = readCapacity(signed.payload)?.bytes;
     const bounds = { capacityBytes, splicesMax: splicesMaxOf(capacityBytes ?? payloadBytesLeaderMax) };
-    return work.encodePatch(base, canonical, signed.signature, isForOlder ? undefined : bounds);
+    return work.encodePatch(base, canonical, signed.signature, bounds);
   }
 
   return {

@@ -6,21 +6,9 @@ import { didYouMean, nearestNames, showsValue } from '../text/index.ts';
 import { type FileProblem, problemsMax, shownPath, YamlFile, YamlValues } from '../text/yaml/index.ts';
 import { type Doubt, definitionDoubts } from './definition-doubts.ts';
 import { commandField, diagnoseField } from './definition-fields.ts';
-import {
-  appDefinitionSchema,
-  type DefinitionForm,
-  defaultProblem,
-  definitionSchemas,
-} from './definition-schema.ts';
+import { appDefinitionSchema, type DefinitionForm, definitionSchemas } from './definition-schema.ts';
 import type { AppDefinition } from './rules/app-types.ts';
-import {
-  commandsOf,
-  definitionFileBytesMax,
-  fieldsWith,
-  laterInnerFields,
-  writtenName,
-} from './rules/index.ts';
-import { everyPart, readTemplate } from './template-syntax.ts';
+import { commandsOf, definitionFileBytesMax } from './rules/index.ts';
 
 export type DefinitionFile =
   | {
@@ -28,14 +16,6 @@ export type DefinitionFile =
       readonly definition: AppDefinition;
       /** What the author may have meant differently. */
       readonly warnings: readonly FileProblem[];
-      /** What the text has that Grove 0.3.0 refuses, to follow the word "has". Absent: nothing. */
-      readonly novelty?: string;
-      /** A field of the text that Grove 0.5.0 refuses. Absent: none. */
-      readonly declaringField?: string;
-      /** A field of the text that Grove 0.6.0 refuses. Absent: none. */
-      readonly deployingField?: string;
-      /** A field of the text that Grove 0.7.0 refuses. Absent: none. */
-      readonly migratingField?: string;
     }
   | { readonly ok: false; readonly problems: readonly FileProblem[] };
 
@@ -65,20 +45,10 @@ export function parseDefinitionFile(
   const doubts = definitionDoubts(definition).map((doubt) =>
     locate({ ...doubt, path: pathInFile(doubt.path, definition, given) }, file, values),
   );
-  const novelty = strict.success
-    ? noveltyOf(definition)
-    : 'a number or a truth value without quotes, or a name such as ntp_server';
-  const declaringField = fieldNeeding('declare', given);
-  const deployingField = fieldNeeding('deploy', given);
-  const migratingField = fieldNeeding('migrate', given);
   return {
     ok: true,
     definition,
     warnings: [...file.warnings, ...doubts].slice(0, problemsMax),
-    ...(novelty !== null && { novelty }),
-    ...(declaringField !== undefined && { declaringField }),
-    ...(deployingField !== undefined && { deployingField }),
-    ...(migratingField !== undefined && { migratingField }),
   };
 }
 
@@ -129,44 +99,6 @@ function locate({ path, message, text = '', line }: Doubt, file: YamlFile, value
   const from = values.offsetOf(path);
   const inBlock = line === undefined ? null : file.lineInBlock(from, line);
   return { line: inBlock ?? file.lineOf(text, from), field: `${shownPath(path)}:`, problem: message };
-}
-
-// i[impl signing.newer-definition]
-function noveltyOf({ params, render }: AppDefinition): string | null {
-  if (params.some((param) => defaultProblem(param) !== null))
-    return 'an empty default for a secret param, or for one whose values cannot be empty';
-  const names = params.map(({ name }) => name);
-  const tags = render.flatMap(({ template }) => {
-    const read = readTemplate(template ?? '', names);
-    return read.ok ? everyPart(read.value.parts).filter((part) => part.is !== 'text') : [];
-  });
-  const tag = tags.find(({ reads, name, written }) =>
-    reads === 'param' ? name !== written : reads !== 'item',
-  );
-  return tag === undefined ? null : `the tag ${tag.shown}`;
-}
-
-// i[impl signing.newer-definition]
-/** Reads the text's own fields, because an older release also refuses `enable: false`, which the parsed definition leaves out. */
-function fieldNeeding(
-  feature: keyof typeof laterInnerFields,
-  given: Json,
-  isInner = false,
-): string | undefined {
-  if (typeof given !== 'object' || given === null) return undefined;
-  const newer: readonly string[] = isInner
-    ? laterInnerFields[feature]
-    : fieldsWith('needs', feature).map(writtenName);
-  return Object.entries(given)
-    .filter(([, value]) => value !== null)
-    .map(([field, value]) => {
-      if (feature === 'declare' && field === 'diagnose' && typeof value !== 'object')
-        return `diagnose: ${value}`;
-      if (newer.includes(field)) return field === 'user' ? 'user in a command' : field;
-      // The author chooses the keys of these two maps.
-      return field === 'follow' || field === 'sources' ? undefined : fieldNeeding(feature, value, true);
-    })
-    .find((field) => field !== undefined);
 }
 
 /**

@@ -57,9 +57,9 @@ export function showConcerned(
   const texts = style.terminal === undefined ? concerns.map(({ text }) => text) : groupedConcerns(concerns);
   for (const text of texts) line(safe(text, sentenceCharactersMax));
   if (retry === undefined) return;
-  const { failing, held, unable } = retry;
+  const { failing, held } = retry;
   if (failing.length > 0) line(`asked to try again: ${labelList(failing.map(({ label }) => label))}`);
-  else if (held.length + unable.length === 0) line('no member has reported such a failure');
+  else if (held.length === 0) line('no member has reported such a failure');
 }
 
 /** One sentence for all params with the same counts. */

@@ -476,9 +476,6 @@ export type MembersWanted = {
 
 export const findCharactersMax = 100;
 
-/** In place of the version of a program that does not report one. */
-export const olderProgram = '0.1.0 or older';
-
 /** `/page/members`: a part of the members that match, worst first and then in the natural order of their labels. */
 export interface MembersPage {
   /** Of the members that match everything but `state`. */

@@ -168,6 +168,4 @@ export interface FleetControl {
   apps(wanted: FleetWanted, showsOutput: boolean): Promise<Result<Fleet, Refusal>>;
   /** Null for a fingerprint that is no member's. */
   member(fingerprint: string, showsOutput: boolean): Promise<MemberApps | null>;
-  /** The fingerprints of the members that forward other members' reports. */
-  forwarders?(): readonly string[];
 }

@@ -107,18 +107,16 @@ describe('a definition', () => {
     });
   });
 
-  // i[verify signing.newer-definition]
   it.each([
-    ['packages: [g++, "libc6:i386=2:1.0~rc1-1", ntp-]', 'packages'],
-    ['restart: {unit: web, enable: false}', 'enable'],
-    ['confirm: {http: "http://[::1]:80/", every: 1m}', 'http'],
-    ['diagnose: true', 'diagnose: true'],
-    ['render: [{target: /a, template: a, make_directory: true}]', 'make_directory'],
-    ['diagnose: {command: [a], proxy: true}', 'proxy'],
-    ['params: [{name: proxy}]\nfollow: {proxy: http}\ndiagnose: [df]', undefined],
-  ])('with %j is shown as it is read, and has the new field %s', (fields, field) => {
-    const { definition, declaringField } = accepted(fields);
-    expect(declaringField).toBe(field);
+    'packages: [g++, "libc6:i386=2:1.0~rc1-1", ntp-]',
+    'restart: {unit: web, enable: false}',
+    'confirm: {http: "http://[::1]:80/", every: 1m}',
+    'diagnose: true',
+    'render: [{target: /a, template: a, make_directory: true}]',
+    'diagnose: {command: [a], proxy: true}',
+    'params: [{name: proxy}]\nfollow: {proxy: http}\ndiagnose: [df]',
+  ])('with %j is shown as it is read', (fields) => {
+    const { definition } = accepted(fields);
     expect(appDefinitionSchema.parse(definitionToJson(definition))).toEqual(definition);
   });
 

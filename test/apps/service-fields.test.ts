@@ -21,16 +21,14 @@ function accepted(fields: string) {
 }
 
 describe('a definition', () => {
-  // i[verify signing.newer-definition]
   it.each([
-    ['migrate: [a]', 'migrate'],
-    ['on_change: {command: [a], user: root}', 'user in a command'],
-    ['diagnose: {command: [a], user: shop}', 'user in a command'],
-    ['confirm: {command: {command: [a], user: shop}}', 'user in a command'],
-    ['params: [{name: user}]\nfollow: {user: migrate}\non_change: [a]', undefined],
-  ])('with %j is shown as it is read, and has the new field %s', (fields, field) => {
-    const { definition, migratingField } = accepted(fields);
-    expect(migratingField).toBe(field);
+    'migrate: [a]',
+    'on_change: {command: [a], user: root}',
+    'diagnose: {command: [a], user: shop}',
+    'confirm: {command: {command: [a], user: shop}}',
+    'params: [{name: user}]\nfollow: {user: migrate}\non_change: [a]',
+  ])('with %j is shown as it is read', (fields) => {
+    const { definition } = accepted(fields);
     expect(appDefinitionSchema.parse(definitionToJson(definition))).toEqual(definition);
   });
 

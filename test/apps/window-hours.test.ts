@@ -1,7 +1,6 @@
 /** The hours of maintenance windows, in real time zones. */
 import { expect, it } from 'vitest';
 import { hoursText, localTimestamp, readWindow, windowAt } from '../../src/apps/rules/index.ts';
-import { isReadAlikeByOlder } from '../../src/released/older-hours.ts';
 import { utcOffsetMs } from '../../src/text/index.ts';
 
 function stateAt(value: string, time: string, zone = 'UTC'): string {
@@ -47,9 +46,8 @@ it.each([
   ['02:00-04:00', ['daily 02:00-04:00', '02:00-04:00, daily', 'every day 2am-4am']],
   ['Mon 01:00-02:00, Tue 03:00-04:00', ['01:00-02:00 Mon, 03:00-04:00 Tue']],
 ])('other spellings of "%s" are read, and not by release 0.5.0', (plain, spellings) => {
-  expect([read(plain).ok, isReadAlikeByOlder(plain)]).toEqual([true, true]);
-  for (const text of spellings)
-    expect([read(text), isReadAlikeByOlder(text)], text).toEqual([read(plain), false]);
+  expect(read(plain).ok).toBe(true);
+  for (const text of spellings) expect(read(text), text).toEqual(read(plain));
 });
 
 it.each([

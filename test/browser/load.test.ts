@@ -75,7 +75,8 @@ async function talkMeanwhile<Result>(leader: Daemon, measure: () => Promise<Resu
     our_payload_hash: status.payload_hash,
     our_role: 'follower',
     our_fingerprint: identity.fingerprint,
-    protocol_version: 1,
+    protocol_version: 2,
+    large: true,
     nonce: 77,
   });
   const endpoint = await hostileEndpoint(identity);

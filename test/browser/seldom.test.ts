@@ -141,7 +141,8 @@ async function sendFarAhead(leader: Daemon, member: Daemon): Promise<number> {
       our_payload_hash: status.payload_hash,
       our_role: 'follower',
       our_fingerprint: insider.fingerprint,
-      protocol_version: 1,
+      protocol_version: 2,
+      large: true,
       nonce: 77,
     }),
   );

@@ -55,15 +55,13 @@ it('names members without a link and those with an earlier program', () => {
     last_error: 'timed out',
     protocol_version: null,
   };
-  const old = { ...linked, label: 'clinic-2', protocol_version: 1 };
-  const found = findings({}, [linked, away, old]);
-  expect(found.slice(-2)).toMatchObject([
+  const found = findings({}, [linked, away]);
+  expect(found.slice(-1)).toMatchObject([
     {
       check: 'links',
       state: 'good',
-      message: '2 of 3 other members linked; without a link: clinic-4 (timed out)',
+      message: '1 of 2 other members linked; without a link: clinic-4 (timed out)',
     },
-    { check: 'versions', state: 'advice', message: 'an older Grove runs on clinic-2' },
   ]);
 });
 

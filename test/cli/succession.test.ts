@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { describePeers, type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { type CtlOptions, ctl, temporaryDirectory } from './ctl.ts';
 
 let node: OperatorNode;
@@ -39,15 +39,6 @@ describe('standbys', () => {
     expect((await run('grove', 'standby', 'list')).stdout).toContain('nobody');
     expect((await run('grove', 'standby', 'remove', 'clinic-7')).stderr).toContain('no standby');
     expect(await run('grove', 'standby', 'none')).toMatchObject({ exitCode: 0 });
-  });
-
-  // i[verify grove.outdated-members]
-  it('are refused while a member runs a program that could not follow, unless that is forced', async () => {
-    describePeers(node, () => ({ protocol_version: 1 }));
-    const refused = await run('--json', 'grove', 'standby', 'add', 'clinic-7');
-    expect(refused.exitCode).toBe(1);
-    expect(JSON.parse(refused.stderr)).toMatchObject({ error: { details: { outdated: [other] } } });
-    expect(await run('grove', 'standby', 'add', 'clinic-7', '--force')).toMatchObject({ exitCode: 0 });
   });
 });
 

@@ -49,7 +49,7 @@ it('a refusal lists the guards of the request and of the publisher, and each --a
 
 it('joined guards have a line each, keep the places of their commands, and unite their lists', () => {
   const objections = [
-    guarded('left-behind', { labels: 'old', ability: 'accept secrets' }, { outdated: ['a'] }),
+    guarded('never-linked', { label: 'old' }, { outdated: ['a'] }),
     guarded('unheard-members', { labels: 'van', after: 'takeover' }, { outdated: ['a', 'b'] }),
   ];
   const { code, message = '', details } = unacceptedGuards({}, objections)?.reason ?? {};

@@ -179,7 +179,6 @@ export function controlOf(
     isHeardSoon: timed(control.isHeardSoon),
     ...(changes && { changes: { ...changes, retried: timed(changes.retried) } }),
     ...(control.diagnose && { diagnose: timed(control.diagnose) }),
-    olderMembers: timed(control.olderMembers),
     apps: { ...apps, ask: timed(apps.ask), diff: timed(apps.diff), preview: timed(apps.preview) },
     subscribe: (since, deliver) => {
       const subscription = control.subscribe(since, deliver);

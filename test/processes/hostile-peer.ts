@@ -94,7 +94,8 @@ export function honestHello(grove: HostileGrove, identity: Identity): { readonly
     our_payload_hash: 'ab'.repeat(32),
     our_role: 'follower',
     our_fingerprint: identity.fingerprint,
-    protocol_version: 1,
+    protocol_version: 2,
+    large: true,
     nonce: 77,
   };
 }

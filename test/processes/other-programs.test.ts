@@ -31,7 +31,7 @@ it('a node joins by address though the leader sends no key, and reads addresses 
   });
   const hello = {
     ...{ type: 'hello', grove_id: groveId, our_seq: 3, our_payload_hash: digestPayload(payload).hash },
-    ...{ our_role: 'leader', our_fingerprint: fingerprint, protocol_version: 1, nonce: 7 },
+    ...{ our_role: 'leader', our_fingerprint: fingerprint, protocol_version: 2, large: true, nonce: 7 },
   };
   const entries = [{ fingerprint: third, addresses: ['127.0.0.1:9'], last_seen: null }];
   const lines = [hello, { type: 'version', payload, signature }, { type: 'peers', entries }];

@@ -67,7 +67,8 @@ export function exampleHello(change: Partial<HelloMessage> = {}): HelloMessage {
     our_payload_hash: 'ab'.repeat(32),
     our_role: 'follower',
     our_fingerprint: fingerprints[0] ?? '',
-    protocol_version: 1,
+    protocol_version: 2,
+    large: true,
     nonce: '123',
     ...change,
   };

@@ -26,11 +26,11 @@ export function judgeStanding(facts: MemberFacts, version: NewestVersion, nowMs:
   const member: MemberEvidence = {
     heard:
       report === null ? null : { report: { ...report, ...named(report.seq) }, heardMs, sinceMs: heardMs },
-    link: linkedSeq === null ? null : { holds: named(linkedSeq), boot: null, sendsReports: false },
+    link: linkedSeq === null ? null : { holds: named(linkedSeq), boot: null },
     loss: lostMs === null ? null : { sinceMs: lostMs, knownMs: lostMs, hasLeft: false },
     ...{ isAwaited, hasJoined, hasConflict: false, lacksKey: false },
   };
-  return judgeMember(member, { newest, versions: [newest], needsFeatures: false }, nowMs).state;
+  return judgeMember(member, { newest, versions: [newest] }, nowMs).state;
 }
 
 export function lostMembers(heard: readonly HeardReport[]): ReadonlyMap<string, number> {

@@ -140,7 +140,8 @@ export async function talk(
       our_payload_hash: 'ab'.repeat(32),
       our_role: 'follower',
       our_fingerprint: from.identity.fingerprint,
-      protocol_version: 1,
+      protocol_version: 2,
+      large: true,
       nonce: 77,
     };
     for (const line of [JSON.stringify(hello), ...offers.map(versionLine)]) peer.send(line);

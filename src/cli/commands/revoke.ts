@@ -6,8 +6,6 @@ import { count, labelList, named, safe, showNotes } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { type RecoveryOption, recoveryFor } from './recovery-key.ts';
 
-const olderNamedMax = 10;
-
 export function addRevokeCommand(grove: Command, run: Run): void {
   const revoke = grove
     .command('revoke')
@@ -49,7 +47,7 @@ async function revokeMember(
   });
   output.result(answer);
   if (output.json) return;
-  const { seq, members_count, recovered, can_still_lead, is_destroyed, older_members = [] } = answer;
+  const { seq, members_count, recovered, can_still_lead, is_destroyed } = answer;
   const several = others.length === 0 ? undefined : answer.revoked;
   const who = several === undefined ? named(member) : labelList(several.map(({ label }) => label));
   output.line(`revoked ${who}: ${count(members_count, 'member')} left, version ${seq}`);
@@ -65,10 +63,4 @@ async function revokeMember(
       `${key} can still take the grove ${right}. Only a recovery ends that: run this command again${several ? ' for that key alone,' : ''} with --recovery-key FILE (\`recovery-key create FILE\` makes the key), or with --destroyed if the machine is destroyed`,
     );
   }
-  if (older_members.length === 0) return;
-  const names = older_members.slice(0, olderNamedMax).map(({ label }) => safe(label));
-  const more = older_members.length > names.length ? ` and ${older_members.length - names.length} more` : '';
-  output.line(
-    `members with an older program may still send it new versions until they are upgraded: ${names.join(', ')}${more}`,
-  );
 }

@@ -1,7 +1,6 @@
 /** What a running node says about itself, its network, its clock and the other members. */
 import type { AnswerOf } from '../../operator/index.ts';
 import { packageVersion } from '../../operator/index.ts';
-import { protocolVersion } from '../../protocol/index.ts';
 import type { Shown, ShownRollout } from '../answer-types.ts';
 import { count, duration } from '../output.ts';
 import { advice, bad, type Finding, good } from './finding.ts';
@@ -115,13 +114,7 @@ function peerFindings(peers: NodeAnswers['peers']): readonly Finding[] {
   const text = `${linked.length} of ${count(peers.length, 'other member')} linked${rest}`;
   // Not every pair of members has a link. `status` already reports a node without any link.
   const links = linked.length > 0 ? good('links', text) : advice('links', text);
-  const outdated = linked.filter(
-    ({ protocol_version: spoken }) => typeof spoken === 'number' && spoken < protocolVersion,
-  );
-  if (outdated.length === 0) return [links];
-  const names = outdated.slice(0, namesMax).map(nameOf).join(', ');
-  const others = outdated.length > namesMax ? ` and ${outdated.length - namesMax} more` : '';
-  return [links, advice('versions', `an older Grove runs on ${names}${others}`, 'upgrade it there')];
+  return [links];
 }
 
 function nameOf({ label, fingerprint }: NodeAnswers['peers'][number]): string {

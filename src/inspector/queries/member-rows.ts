@@ -1,6 +1,6 @@
 /** A member of the rollout as the page shows and counts it. */
 import type { MemberStanding } from '../../operator/index.ts';
-import { type MemberRow, olderProgram, type Stand, type StandCounts } from '../contract.ts';
+import type { MemberRow, Stand, StandCounts } from '../contract.ts';
 
 export function standOf({
   state,
@@ -41,8 +41,8 @@ export function rowOf(member: MemberStanding): MemberRow {
   };
 }
 
-export function programOf({ program = null, is_older }: MemberStanding): string | null {
-  return program ?? (is_older === true ? olderProgram : null);
+export function programOf({ program = null }: MemberStanding): string | null {
+  return program;
 }
 
 export function groupsOf({ groups = [] }: MemberStanding): readonly string[] {

@@ -1,7 +1,6 @@
 /** `/grove/…`: founding, joining and leaving a grove, and how it stands. */
 
 import {
-  capacityFeature,
   decodeEnrolmentToken,
   decodeInvite,
   hasEnrolmentToken,
@@ -86,8 +85,6 @@ export const groveMethods = [
     return held.ok ? { ok: true, value: roomUseOf(held.value) } : held;
   }),
   implement('/grove/capacity/set', async (call, { bytes_max, ...options }) => {
-    // The publisher checks the members' releases by their reports, so wait for the first reports of new members.
-    await call.control.olderMembers(capacityFeature);
     const changed = await change(call, { kind: 'capacity', bytes: bytes_max }, options, numbered);
     return changed.ok ? { ok: true, value: { ...changed.value, bytes_max } } : changed;
   }),

@@ -9,7 +9,6 @@ import type { Revoked, RevokedMember } from '../contract/results.ts';
 import { findMember } from '../find-member.ts';
 import { findNamed } from '../find-named.ts';
 import { implement, type MethodCall } from '../method.ts';
-import { leftByNewLeader } from '../outdated-members.ts';
 import { refuseStrandingAll } from '../stranded-members.ts';
 
 // g[impl removal.revoke]
@@ -41,7 +40,7 @@ export const revokeMethod = implement(
     let answer: Revoked = { seq: status.current_seq, members_count: status.members_count };
     // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
     if (recovery !== undefined && mayRecover) {
-      const objections = [...stranding, leftByNewLeader(call)];
+      const objections = stranding;
       const recovered = await change(
         call,
         { kind: 'take-over', recovery },
@@ -187,9 +186,7 @@ function droppedNotes(revoked: readonly RevokedMember[], seq: number): readonly 
 /** Each field is absent when there is nothing to say. */
 function whatRemains({ control }: MethodCall, fingerprint: string | undefined) {
   const key = control.leadingKeys().find((known) => known.fingerprint === fingerprint);
-  const older = control.membersMarkedOlder();
   return {
     ...(key === undefined ? {} : { can_still_lead: key.why, is_destroyed: key.is_destroyed }),
-    ...(older.length === 0 ? {} : { older_members: older }),
   };
 }

@@ -11,7 +11,6 @@ import {
   refuseField,
   type StartingPoint,
   signerOfSeed,
-  unacceptedGuards,
   unknownParts,
 } from '../../protocol/index.ts';
 import type { Change, Json, Payload } from '../../protocol/types.ts';
@@ -23,7 +22,6 @@ import { buildInvite } from '../invite-builder.ts';
 import { dismissLegacy } from '../key-legacy.ts';
 import { leftBehindNotes } from '../left-behind.ts';
 import { implement, type Method, type MethodCall } from '../method.ts';
-import { leftByNewLeader } from '../outdated-members.ts';
 import { standbyMethods } from './standbys.ts';
 
 /** Versions that an answer lists for review. `grove history` has the earlier ones. */
@@ -49,8 +47,6 @@ export const successionMethods = [
     async (call, { recovery, from, although_removed: althoughRemoved, ...options }) => {
       if (from !== undefined && recovery === undefined)
         return refuseField('from', 'only together with the recovery key');
-      const outdated = unacceptedGuards(options, [leftByNewLeader(call)]);
-      if (outdated !== null) return outdated;
       const wanted: Change = {
         kind: 'take-over',
         ...(recovery === undefined ? {} : { recovery }),
@@ -70,7 +66,7 @@ export const successionMethods = [
     },
   ),
   implement('/grove/recovery-key/create', (call, { recovery_key: key, ...options }) =>
-    change(call, { kind: 'recovery-key', key }, options, numbered, [], [leftByNewLeader(call)]),
+    change(call, { kind: 'recovery-key', key }, options, numbered),
   ),
   // g[impl terms.key-before-grant]
   implement('/grove/recovery-key/read', ({ control, actor }) => {

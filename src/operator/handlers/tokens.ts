@@ -14,7 +14,6 @@ import {
   refuseField,
   roomOf,
   unacceptedGuards,
-  usesLevels,
 } from '../../protocol/index.ts';
 import type { Refusal, Result } from '../../protocol/types.ts';
 import { refuse } from '../errors.ts';
@@ -23,7 +22,6 @@ import { implement, type Method, type MethodCall } from '../method.ts';
 import { tokenNotes } from '../secret-readers.ts';
 import { misspeltGroupNotes } from '../settings/groups.ts';
 import { Names } from '../settings/names.ts';
-import { olderProgramNotes, refuseOlder } from '../settings/older-members.ts';
 import { hasSignedApps, olderListNotes } from '../signer-notes.ts';
 
 export const tokenMethods = [
@@ -100,22 +98,16 @@ async function checkGroups(
   named: readonly string[],
   accepting: Accepting,
 ): Promise<Result<{ readonly groups: readonly string[]; readonly notes: readonly string[] }, Refusal>> {
-  const older = named.length === 0 ? [] : await control.olderMembers();
   const held = control.version();
   // Outside a grove the desk has the refusal.
   if (named.length === 0 || !held.ok) return { ok: true, value: { groups: named, notes: [] } };
   const groups = new Names(held.value).spellGroups(named);
-  const changes = groups.map((group) => ({ change: 'group-added' as const, group }));
-  const refusal = unacceptedGuards(accepting, [
-    newcomerProblem(held.value, groups),
-    refuseOlder(older, held.value, changes),
-  ]);
+  const refusal = unacceptedGuards(accepting, [newcomerProblem(held.value, groups)]);
   if (refusal !== null) return refusal;
   const missing = groups.filter((group) => !held.value.groups?.some(({ name }) => name === group));
   const notes = [
     ...missing.map((group) => `There is no group ${group} yet: the first machine with this token makes it.`),
     ...missing.flatMap((group) => misspeltGroupNotes(held.value, group)),
-    ...(usesLevels(held.value) ? [] : olderProgramNotes(older)),
   ];
   return { ok: true, value: { groups, notes } };
 }

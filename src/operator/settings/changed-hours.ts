@@ -5,20 +5,14 @@ import {
   allValues,
   appValues,
   guarded,
-  narrowedTo,
   type Objections,
   placeKey,
   plainValue,
-  readableValues,
 } from '../../protocol/index.ts';
 import type { Change, Payload, SettingsEdit, Value } from '../../protocol/types.ts';
 import type { NodeControl } from '../control.ts';
-import type { Refused } from '../errors.ts';
-import { isReadAlikeByOlder } from '../released.ts';
 import { someOf } from './change-effects.ts';
-import { asPromoted } from './older-apps.ts';
-import { labelsOf } from './older-members.ts';
-import type { NamedMember, Published } from './types.ts';
+import type { Published } from './types.ts';
 
 // i[impl window.guarded]
 export function refuseUnclearHours(windows: ReadonlySet<string>, held: Payload, change: Change): Objections {
@@ -43,48 +37,6 @@ export function refuseUnclearHours(windows: ReadonlySet<string>, held: Payload, 
   return causes.length === 0
     ? []
     : [guarded('unclear-hours', { causes: someOf(causes), advice: hoursAdvice })];
-}
-
-/** The members whose program knows fewer spellings. Empty unless the grove or the change has a newer spelling. */
-export async function membersBehindHours(
-  control: NodeControl,
-  windows: ReadonlySet<string>,
-  change: Change,
-): Promise<readonly NamedMember[]> {
-  if (change.kind !== 'settings' || windows.size === 0) return [];
-  const held = control.version();
-  if (!held.ok) return [];
-  const hours = [
-    ...hoursIn(held.value, windows),
-    ...(change.set ?? []).filter(({ name }) => windows.has(name)),
-  ];
-  return hours.some(isNewSpelling) ? control.olderMembers('declare') : [];
-}
-
-// i[impl window.guarded]
-/** A member also gets other hours with another group, and with its first app that has this window. */
-export function refuseNewerHours(
-  control: NodeControl,
-  behind: readonly NamedMember[],
-  before: Payload,
-  after: Payload,
-): Refused | null {
-  if (behind.length === 0) return null;
-  const [earlier, later] = [hoursByMember(control, before), hoursByMember(control, after)];
-  const misread = behind.flatMap((member) =>
-    later(member)
-      .filter(isNewSpelling)
-      .filter(({ name, value }) => !earlier(member).some((had) => had.name === name && had.value === value))
-      .map(({ name }) => ({ member, name })),
-  );
-  if (misread.length === 0) return null;
-  const named = [...new Set(misread.map(({ member }) => member))];
-  const facts = {
-    labels: labelsOf(named),
-    lacks: 'is older, and knows only hours such as "Mon-Fri 19:00-06:00"',
-    harms: `it would not read ${someOf([...new Set(misread.map(({ name }) => name))])} as it is meant`,
-  };
-  return guarded('older-apps', facts, { outdated: named.map(({ fingerprint }) => fingerprint) });
 }
 
 // i[impl window.echoed]
@@ -135,23 +87,4 @@ function signedWindows(values: readonly Value[]): readonly string[] {
 function hoursIn(payload: Payload, windows: ReadonlySet<string>): readonly Value[] {
   if (windows.size === 0) return [];
   return [...allValues(payload), ...(payload.trial?.set ?? [])].filter(({ name }) => windows.has(name));
-}
-
-function hoursByMember({ changes }: NodeControl, payload: Payload) {
-  const apps = appValues(payload);
-  const names = new Set([
-    ...changes.reportedWindows(),
-    ...signedWindows(apps),
-    ...apps.map(({ name }) => name),
-  ]);
-  const narrowed = narrowedTo(asPromoted(payload), names);
-  return ({ fingerprint }: NamedMember): readonly Value[] => {
-    const values = readableValues(narrowed(fingerprint), fingerprint);
-    const windows = [...changes.reportedWindows(fingerprint), ...signedWindows([...values.values()])];
-    return windows.flatMap((name) => values.get(name) ?? []);
-  };
-}
-
-function isNewSpelling(hours: Value): boolean {
-  return !isReadAlikeByOlder(hours.value) && readKnownHours(hours).ok;
 }

@@ -34,7 +34,6 @@ import { didYouMean } from '../../text/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { Caller } from '../change.ts';
 import { groupsOfTokens } from './groups-of-tokens.ts';
-import { asPromoted } from './older-apps.ts';
 import { droppedByGoingBack } from './revert-warnings.ts';
 import type { Published } from './types.ts';
 
@@ -219,4 +218,12 @@ function secretOpener(
     }
     return opened.get(secret) ?? null;
   };
+}
+
+/** A trial is judged by where it leads, because no operator may be there when it is promoted. */
+function asPromoted(payload: Payload): Payload {
+  const { trial, members } = payload;
+  return trial === undefined
+    ? payload
+    : { ...payload, trial: { ...trial, members: members.map(({ fp }) => fp) } };
 }

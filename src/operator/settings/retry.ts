@@ -15,7 +15,6 @@ import type { ParamsOf } from '../contract/methods.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { someOf } from './change-effects.ts';
 import { Names } from './names.ts';
-import { labelsOf } from './older-members.ts';
 import { type PublishOptions, withNotes } from './publish.ts';
 import type { NamedMember, Published, Restarted, Retried } from './types.ts';
 
@@ -50,9 +49,8 @@ export async function restartApp(
   const scope = { app, ...level.value, restart: true as const };
   const members = await call.control.changes.restarted(scope);
   if (!members.ok) return { ok: false, reason: namingTheLeader(call, members.reason) };
-  const { asked, skipped, unable, off = [] } = members.value;
-  const isUnknown = asked.length + skipped.length + unable.length === 0;
-  const older = { labels: labelsOf(unable), lacks: 'is older', harms: `it would not restart ${app}` };
+  const { asked, skipped, off = [] } = members.value;
+  const isUnknown = asked.length + skipped.length === 0;
   const published = await change(
     call,
     { kind: 'retry', scope },
@@ -62,9 +60,6 @@ export async function restartApp(
     [
       isUnknown
         ? guarded('unknown-app', (await unknownApp(call, app)) ?? { app, on, hint: 'see `apps fleet`' })
-        : null,
-      unable.length > 0
-        ? guarded('older-apps', older, { outdated: unable.map(({ fingerprint }) => fingerprint) })
         : null,
     ],
   );
@@ -162,18 +157,13 @@ async function publishRetry(
   };
 }
 
-function obstacleNotes({ held, unable, hurried = [] }: RetriedMembers): readonly string[] {
+function obstacleNotes({ held, hurried = [] }: RetriedMembers): readonly string[] {
   return [
     ...sentence(
       hurried.map((one) => ({ ...one, label: `${one.app} on ${one.label}` })),
       (apps) => `The retry skips the window of ${apps}: a change that waits there runs now.`,
     ),
     ...sentence(held, (labels) => `An app that is held on site stays held: ${labels}.`),
-    ...sentence(
-      unable,
-      (labels) =>
-        `Unable to retry, because of an older program: ${labels}. Upgrade it, or run \`seedling-ctl apps retry\` there.`,
-    ),
   ];
 }
 

@@ -16,10 +16,6 @@ import type { Capacity, Json, Payload } from '../types.ts';
 /** In reports and in requests to enrol: the program can be a member of a grove with a raised capacity. */
 export const capacityFeature = 'capacity';
 
-/** What such a grove tells a machine that wants to join without that feature. */
-export const tooOldForCapacity =
-  'this grove has raised its capacity, and the program on this machine is too old for that: upgrade it to version 0.5.0 or later';
-
 const kibibyte = 1_024;
 const mebibyte = 1_048_576;
 

@@ -7,8 +7,6 @@ import { otherReason } from './abort-reasons.ts';
 
 /** The version of the protocol this implementation speaks. */
 export const protocolVersion = 2;
-/** From this version on a leader can change. */
-export const termsVersion = 2;
 
 /** Whom we follow when the hello arrives. */
 export interface OurStanding {
@@ -51,17 +49,12 @@ export function judgeHello(
     };
   }
   // g[impl message.protocol-version]
-  if (hello.protocol_version < 1)
+  // Releases before 0.5.0 do not say `large`.
+  if (hello.protocol_version < protocolVersion || hello.large !== true)
     return { kind: 'abort', reason: otherReason('unsupported_protocol_version') };
   // g[impl message.grove-mismatch]
   if (hello.grove_id !== nilUuid && ours.groveId !== null && hello.grove_id !== ours.groveId) {
     return { kind: 'abort', reason: 'grove_mismatch' };
-  }
-  // g[impl message.leader-role]
-  // In a grove with terms the payload names the leader, and a replaced leader may not know its successor yet.
-  const knowsTerms = hello.protocol_version >= termsVersion;
-  if (hello.our_role === 'leader' && theirFingerprint !== ours.leaderFingerprint && !knowsTerms) {
-    return { kind: 'abort', reason: 'leader_mismatch' };
   }
   // g[impl message.seq-regression]
   // What it says is stored, and one process stores rising numbers only.

@@ -15,7 +15,6 @@ import { errorText, formatTimestamp } from '../../protocol/index.ts';
 import { findDamage } from '../copy-database.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
-import { canRecoverLost, hasOpenLoss, recoverLost } from '../released.ts';
 import {
   isReadError,
   mayBeDamage,
@@ -27,6 +26,7 @@ import {
 import { deleteDamagedCopies } from './damaged-files.ts';
 import { accessError, isDenied, readError } from './file-access.ts';
 import { appsOfDamagedCopies } from './heal.ts';
+import { canRecoverLost, hasOpenLoss, recoverLost } from './lost-apps.ts';
 import { isHealable } from './node-record.ts';
 import { causeOf, type Opened, type Opening, openOrHeal } from './open-or-heal.ts';
 import { type MachineRecord, recordFiles, type StoredRecord } from './record-files.ts';

@@ -23,7 +23,7 @@ import type { NotesStore } from '../../ports/grove-notes.ts';
 import type { RecordedApp } from '../../ports/store-care.ts';
 import { assert } from '../../protocol/index.ts';
 import type { Connection } from '../database.ts';
-import { followedValue, withoutLostApp } from '../released.ts';
+import { followedValue, withoutLostApp } from './lost-apps.ts';
 import { digestOf } from './recorded-apps.ts';
 
 /** The store of apps, in which an app that a healing has lost is revived when its definition comes back. */

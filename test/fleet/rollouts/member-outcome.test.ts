@@ -27,7 +27,7 @@ const before: Payload = {
 };
 const after: Payload = { ...before, seq: 2, params: [{ name: 'port', kind: 'text', value: '80' }] };
 const newest = { seq: 2, hash: 'two', publishedMs: 0, changed: [] };
-const wanted = { newest, versions: [newest], needsFeatures: false };
+const wanted = { newest, versions: [newest] };
 
 /** The app `shop` has begun the restart of version 2. */
 function memberWith(codes: readonly string[], fields: object): JudgedMember {

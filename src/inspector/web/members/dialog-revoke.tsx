@@ -1,12 +1,9 @@
 /** Revoking a member, with what that does not end. Loaded with the dialogs about leaders, since it can sign a recovery. */
 import { useState } from 'preact/hooks';
-import { olderProgram } from '../../contract.ts';
-import { type Member, membersPageQuery, status, succession } from '../data/node.ts';
+import { type Member, status, succession } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { RecoveryKeyField, recoveryParams, recoveryProblem } from '../node/recovery-key.tsx';
 import { Tick } from '../parts/tick.tsx';
-
-const olderNamedMax = 10;
 
 // g[impl removal.revoke]
 export function RevokeDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
@@ -14,9 +11,6 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
   const [isDestroyed, setDestroyed] = useState(false);
   const [keepsToken, setKeepsToken] = useState(false);
   const right = succession.value?.can_still_lead?.find((known) => known.fingerprint === fingerprint);
-  const older = membersPageQuery({ program: olderProgram, limit: olderNamedMax }).value.value;
-  const others = older?.rows.filter((other) => other.fingerprint !== fingerprint) ?? [];
-  const more = older === null ? 0 : older.matching - older.rows.length;
   return (
     <ChangeDialog
       title={`Revoke ${label}`}
@@ -40,13 +34,6 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
         <code class="wrap">{fingerprint}</code>
       </p>
       <Tick text="If it came with a token, keep that token valid" value={keepsToken} change={setKeepsToken} />
-      {others.length > 0 && (
-        <p class="warning">
-          Members with an older program may still send it new params until they are upgraded:{' '}
-          {others.map((other) => other.label).join(', ')}
-          {more > 0 && ` and ${more} more`}.
-        </p>
-      )}
       {right !== undefined && (
         <>
           <p class="warning">

@@ -1,14 +1,14 @@
 /** The dialogs for a change of the leader, for standbys and for the recovery key. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { recoveryFileText, signerOfSeed, termsVersion } from '../../../protocol/index.ts';
-import type { MethodName, PeerStatus, RequestOf, ResultOf } from '../../contract.ts';
+import { recoveryFileText, signerOfSeed } from '../../../protocol/index.ts';
+import type { PeerStatus, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';
 import { isStandby, type Member, nameOf, status, succession } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { request } from '../data/request.ts';
-import { ChangeDialog, type ChangeDialogProps } from '../grove/change-dialog.tsx';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { closeDialog, openDialog, type SuccessionDialog } from '../grove/dialog-state.ts';
 import { ChooseStandbyDialog } from '../members/choose-standby.tsx';
 import { RevokeDialog } from '../members/dialog-revoke.tsx';
@@ -50,41 +50,12 @@ export function SuccessionDialogs() {
   }
 }
 
-/** Members whose program cannot accept another leader stay behind, and the operator has to say that this is meant. */
-function LeaderChangeDialog<Name extends MethodName>({ children, ...props }: ChangeDialogProps<Name>) {
-  const [leavesBehind, setLeavesBehind] = useState(false);
-  const outdated = (linksQuery.value.value ?? []).filter(
-    ({ protocol_version: version }) => typeof version === 'number' && version < termsVersion,
-  );
-  const isBlocked = outdated.length > 0 && !leavesBehind;
-  return (
-    <ChangeDialog
-      {...props}
-      disabled={props.disabled === true || isBlocked}
-      params={() =>
-        ({ ...props.params?.(), ...(leavesBehind ? { accept: ['left-behind'] } : {}) }) as RequestOf<Name>
-      }
-    >
-      {children}
-      {outdated.length > 0 && (
-        <>
-          <p class="warning">
-            The program on {outdated.map(({ label }) => label).join(', ')} cannot accept another leader:
-            upgrade it first.
-          </p>
-          <Tick text="Go on, and leave them behind" value={leavesBehind} change={setLeavesBehind} />
-        </>
-      )}
-    </ChangeDialog>
-  );
-}
-
 /** Adds a standby, or removes it. */
 function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
   const [wasStandby] = useState(isStandby(fingerprint));
   if (wasStandby) {
     return (
-      <LeaderChangeDialog
+      <ChangeDialog
         title={`${label} is no standby any more`}
         method="/grove/standby/remove"
         params={() => ({ member: fingerprint })}
@@ -96,11 +67,11 @@ function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Me
           {label} stays a member, and cannot take over any more. If it took over meanwhile, among members that
           are not linked with this node, what it published there is lost.
         </p>
-      </LeaderChangeDialog>
+      </ChangeDialog>
     );
   }
   return (
-    <LeaderChangeDialog
+    <ChangeDialog
       title={`${label} as a standby`}
       method="/grove/standby/add"
       params={() => ({ member: fingerprint })}
@@ -112,7 +83,7 @@ function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Me
         <code>seedling-ctl take-over</code> there. It reads every secret from now on. A grove without a
         recovery key gets one.
       </p>
-    </LeaderChangeDialog>
+    </ChangeDialog>
   );
 }
 
@@ -136,7 +107,7 @@ function NoStandbyDialog() {
 function HandOverDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
   const [key, setKey] = useState('');
   return (
-    <LeaderChangeDialog
+    <ChangeDialog
       title={`Hand the grove over to ${label}`}
       method="/grove/hand-over"
       params={() => ({ member: fingerprint, ...recoveryParams(key, fingerprint) })}
@@ -157,14 +128,14 @@ function HandOverDialog({ member: { fingerprint, label } }: { readonly member: M
         </p>
         <RecoveryKeyField value={key} change={setKey} />
       </details>
-    </LeaderChangeDialog>
+    </ChangeDialog>
   );
 }
 
 // w[impl view.take-back]
 function TakeBackDialog() {
   return (
-    <LeaderChangeDialog
+    <ChangeDialog
       title="Take back the hand-over"
       method="/grove/take-over"
       submit="Keep the grove here"
@@ -177,7 +148,7 @@ function TakeBackDialog() {
         lead meanwhile, without a link to this node, it obeys this node when it is back, and what only it had
         published is set aside.
       </p>
-    </LeaderChangeDialog>
+    </ChangeDialog>
   );
 }
 
@@ -194,7 +165,7 @@ function TakeOverDialog() {
   const seen = peer?.last_seen_at ?? null;
   const isNext = isStandby(known.own_fp);
   return (
-    <LeaderChangeDialog
+    <ChangeDialog
       title="Take over"
       method="/grove/take-over"
       params={() => ({
@@ -247,7 +218,7 @@ function TakeOverDialog() {
         </p>
         <RecoveryKeyField value={key} change={setKey} />
       </details>
-    </LeaderChangeDialog>
+    </ChangeDialog>
   );
 }
 
@@ -408,7 +379,7 @@ function SaveKeyDialog({ seed, isNew }: { readonly seed: string; readonly isNew:
       </ChangeDialog>
     );
   return (
-    <LeaderChangeDialog
+    <ChangeDialog
       title="Create a recovery key"
       method="/grove/recovery-key/create"
       params={() => {
@@ -422,6 +393,6 @@ function SaveKeyDialog({ seed, isNew }: { readonly seed: string; readonly isNew:
       }
     >
       {steps}
-    </LeaderChangeDialog>
+    </ChangeDialog>
   );
 }

@@ -6,17 +6,11 @@
  * today. What must always hold: a part is taken only if it has the recorded hash, and a missing part is reported as lost.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { AppStore } from '../ports/app-store.ts';
-import type { GroveStore } from '../ports/store.ts';
-import type { Healing, RecordedApp } from '../ports/store-care.ts';
-import { isParamKind, isSecretKind, type LostPart } from '../protocol/index.ts';
-import {
-  createLocalApps,
-  digestOf,
-  hashOf,
-  type RecordedApps,
-  recordedApp,
-} from '../store/healing/recorded-apps.ts';
+import type { AppStore } from '../../ports/app-store.ts';
+import type { GroveStore } from '../../ports/store.ts';
+import type { Healing, RecordedApp } from '../../ports/store-care.ts';
+import { isParamKind, isSecretKind, type LostPart } from '../../protocol/index.ts';
+import { createLocalApps, digestOf, hashOf, type RecordedApps, recordedApp } from './recorded-apps.ts';
 
 /** Adds what the record lacks from the rows of a damaged database. */
 export function completedFrom(saved: AppStore, record: RecordedApps): Required<RecordedApps> {

@@ -1,2 +1,0 @@
-/** What the actors take from `src/released`. */
-export { historyActor } from '../src/released/history-actor.ts';
