@@ -44,7 +44,6 @@ const fileSeeds = {
   'files-and-faults': 500,
   'files-far-member': 40,
   'files-two-hubs': 40,
-  'files-released-hub': 40,
   'files-leader-off': 40,
   'files-lying-peer': 40,
   'files-deltas': 40,

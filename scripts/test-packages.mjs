@@ -72,7 +72,6 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   web-certbot      a public server's own certificates from Pebble, under load, through changes of names and renewals
   web-php          Slim, WordPress and a static site
   web-failures     each failed release shows its own cause, and so does a reload that nginx ignores
-  web-upgrade      from the recipes of 0.9.0 to these, under load
   going-live       the steps of docs/web-apps.md behind NAT, and its renewal job against Pebble
   one-off          the recipe one-off, and new services with the names of packages
   windows          behind NAT: a change that waits for its window, and security updates with a reboot

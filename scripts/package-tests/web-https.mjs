@@ -1,17 +1,13 @@
 /** The recipe https before a service and a PHP site, under load. The service has the guide's worker and timer. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { get } from 'node:https';
-import { fileURLToPath } from 'node:url';
 import { home, say, tryEach } from './machines.mjs';
-import { PageBlocks } from './page-blocks.mjs';
 import { bare, php } from './web-programs.mjs';
 import { appAt, fromGuide, fromReference, hostOf, ipv6Of, setUp, setUpAuthority } from './web-scene.mjs';
 
 /** @typedef {Awaited<ReturnType<typeof setUpApps>>} Scene */
 
-const released = fileURLToPath(new URL('../../test/released/recipes-0.10.0.tar.gz', import.meta.url));
 const status = "curl -sS -o /dev/null -w '%{http_code} %{redirect_url}'";
 const servedCertificate = `openssl s_client -connect ${hostOf('shop')}:443 2>&1 | sed -n 's/^subject=CN *= *//p'`;
 const processes = "systemctl show -P MainPID nginx 'shop@*' shop-worker";
@@ -34,7 +30,6 @@ export async function tryHttps(site, image, repository) {
       tryAuthorities(scene),
     'only root reads the key': () => tryKey(scene),
     'the plain ports refuse other machines': () => tryLoopback(scene),
-    'the recipe of 0.10.0 is replaced, although its certificate lacks the chain': () => tryReleased(scene),
     'https works beside another default site': () => tryOtherDefault(scene),
     'a machine without IPv6 serves IPv4': () => tryWithoutIpv6(scene),
     'a certificate that ends in place blocks no boot, repair, release or successor': () => tryEnding(scene),
@@ -249,21 +244,6 @@ async function tryAuthorities({ leader, member, type, publish }) {
   assert.equal(await leader.run(servedCertificate), 'first');
   await publish('renewed');
   assert.equal(await leader.run(servedCertificate), 'renewed');
-}
-
-/** @param {Scene} scene */
-async function tryReleased({ leader, type, shop, https, publish }) {
-  leader.write(
-    `${home}/https.yaml`,
-    execFileSync('tar', ['-xOf', released, '--wildcards', '*/https.yaml'], { encoding: 'utf8' }),
-  );
-  await https.deploy();
-  await publish('first', { chain: '' });
-  await type(new PageBlocks('docs/older-releases.md').take('on your computer, for the newer https'));
-  assert.equal(await leader.run(`curl -kfsS -o /dev/null -w '%{http_version}' ${shop.url}`), '2');
-  await publish('first');
-  assert.equal(await leader.run(`${status} ${shop.url}`), '200');
-  await publish('renewed');
 }
 
 /** @param {Scene} scene */

@@ -4,7 +4,6 @@ import { tryFailures } from './web-failures.mjs';
 import { tryHttps } from './web-https.mjs';
 import { tryFrameworks } from './web-php.mjs';
 import { tryReleases } from './web-releases.mjs';
-import { tryUpgrade } from './web-upgrade.mjs';
 
 export const webPackages = [
   'nodejs',
@@ -30,5 +29,4 @@ export const webParts = {
   'web-certbot': tryCertbot,
   'web-php': tryFrameworks,
   'web-failures': tryFailures,
-  'web-upgrade': tryUpgrade,
 };

@@ -186,12 +186,11 @@ describe('a hello that lies', () => {
     ['somebody else’s fingerprint', { our_fingerprint: 'cd'.repeat(32) }, protocolError, null],
     ['a nonce below zero', { nonce: -1 }, protocolError, null],
     ['another grove', { grove_id: '00000000-0000-4000-8000-000000000001' }, aborted, 'grove_mismatch'],
-    ['the role of the leader', { our_role: 'leader' }, aborted, 'leader_mismatch'],
     ['protocol version 0', { protocol_version: 0 }, aborted, { other: 'unsupported_protocol_version' }],
     ['protocol version -1', { protocol_version: -1 }, aborted, { other: 'unsupported_protocol_version' }],
   ];
 
-  // g[verify message.hello-identity] g[verify message.grove-mismatch] g[verify message.leader-role]
+  // g[verify message.hello-identity] g[verify message.grove-mismatch]
   // g[verify message.protocol-version]
   it.each(cases)('ends the link: %s', async (_name, change, code, abort) => {
     const before = await statusOf(grove.member);

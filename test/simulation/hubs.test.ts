@@ -41,11 +41,8 @@ function expectChangeWithin(world: World, latencies: number): void {
 
 describe('behind one hub', () => {
   // g[verify dial.dependants] g[verify dial.allowance]
-  it('no member loses its link, also one of the released version, and an idle one costs under 3 MB a day', () => {
-    const world = started(
-      { nodes: 16, sites: { hubs: [1], released: [8, 9, 10, 11, 12, 13, 14, 15] } },
-      5 * minute,
-    );
+  it('no member loses its link, and an idle one costs under 3 MB a day', () => {
+    const world = started({ nodes: 16, sites: { hubs: [1] } }, 5 * minute);
     const costOf = idleCosts(world);
     expect(world.events.get('grove.peer-disconnected')).toBeUndefined();
     expect(Math.max(...[0, 2, 3, 4, 5, 6, 7].map(costOf))).toBeLessThan(3);

@@ -35,8 +35,7 @@ const bannedInManual: typeof banned = [
 
 /** Remarks on older releases stand in one page. */
 const releaseNumber = /(?<![.\d])0\.[1-9]\d*\.\d+(?![.\d])/g;
-/** That page, and the one whose promise of stable imports begins with a release. */
-const pagesOnReleases = /^docs\/(?:upgrading|older-releases|embedding)\.md$/;
+const pagesOnReleases = /^docs\/(?:upgrading)\.md$/;
 
 /** Retired in what the programs print. These also count inside backticks, where commands stand. */
 const bannedInCode: typeof banned = [

@@ -67,17 +67,6 @@ export const travellingFiles: readonly Scenario[] = [
     }),
   },
   {
-    name: 'files-released-hub',
-    about:
-      'Of two hubs, the one that everybody joined through carries no files, like 0.5.0. One site is metered.',
-    nodes: 8,
-    nodesMin: 5,
-    write: (_random, nodes) => ({
-      sites: { hubs: [1, 2], withoutFiles: [1], metered: [3] },
-      plan: assignEdition(0, 1, sitesOf(nodes)),
-    }),
-  },
-  {
     name: 'files-leader-off',
     about: 'Sites that were off get their files from the hub, which has no app, while the leader is off.',
     nodes: 8,

@@ -39,17 +39,16 @@ const stars: readonly Star[] = [
   },
 ];
 
-function scenarioOf({ name, about, hubs, isMetered, faults = [] }: Star, isMixed: boolean): Scenario {
+function scenarioOf({ name, about, hubs, isMetered, faults = [] }: Star): Scenario {
   return {
-    name: isMixed ? `${name}-mixed` : name,
-    about: isMixed ? `${about}; half of the members speak as the released version does.` : `${about}.`,
+    name,
+    about: `${about}.`,
     nodes: 14,
     nodesMin: 5,
     write: (_random, nodes) => {
       const members = everybody(nodes).filter((node) => node > 0 && !hubs.includes(node));
-      const released = isMixed ? members.filter((node) => node % 2 === 0) : [];
-      const metered = isMetered ? members.filter((node) => !released.includes(node)) : [];
-      const sites: Sites = { hubs, released, metered };
+      const metered = isMetered ? members : [];
+      const sites: Sites = { hubs, metered };
       // No fault lasts now, so the leader has everybody's report of this publish within five seconds.
       const last = at(6 * minute, { do: 'publish', value: 'the last one', heardWithinMs: 5 * second });
       return { sites, plan: [...publishes(0, 2, 10 * second), ...faults, ...last] };
@@ -57,7 +56,4 @@ function scenarioOf({ name, about, hubs, isMetered, faults = [] }: Star, isMixed
   };
 }
 
-export const behindNat: readonly Scenario[] = stars.flatMap((star) => [
-  scenarioOf(star, false),
-  scenarioOf(star, true),
-]);
+export const behindNat: readonly Scenario[] = stars.map(scenarioOf);

@@ -10,7 +10,7 @@ import {
   afterWaitForRetry,
   decide,
 } from '../../../src/apps/rules/index.ts';
-import { formatTimestamp, utf8Bytes } from '../../../src/protocol/index.ts';
+import { formatTimestamp } from '../../../src/protocol/index.ts';
 import { SimulatedFiles } from '../../../src/simulation/world/simulated-files.ts';
 import {
   SimulatedSigners,
@@ -151,9 +151,6 @@ function advanceUntil(isReached: () => boolean): void {
   for (let step = 0; step < 1_000 && !isReached(); step += 1) grove.advance(50);
   expect(isReached()).toBe(true);
 }
-
-const linkOf = (from: TestNode, to: TestNode) =>
-  [...from.transport.links].find((link) => link.fingerprint === to.fingerprint);
 const running = () => site.hooks.files.text('/etc/shop');
 const seen = () => rollout(leader).members.find(({ label }) => label === 'node-2');
 
@@ -414,30 +411,4 @@ describe('the first run of a restored app', () => {
     grove.advance(3_000);
     expect(runs).toEqual(['1']);
   });
-});
-
-// g[verify message.history] g[verify history.served]
-it('a peer with 0.6.0 gets earlier versions, as patches of a known base, but none from before it was a member', () => {
-  const known = { seq: leader.seq, hash: leader.store.payloadAt(leader.seq)?.version.hash };
-  const seq = leader.seq - 1;
-  const answers: unknown[] = [];
-  leader.transport.onSend = (line) => {
-    const message = JSON.parse(new TextDecoder().decode(line));
-    if (message.type === 'history') answers.push(message);
-  };
-  for (const question of [
-    { step: 'list' },
-    { step: 'get', seq, base: known },
-    { step: 'get', seq, base: { ...known, hash: '0'.repeat(64) } },
-    { step: 'get', seq: 1, base: known },
-  ]) {
-    linkOf(site, leader)?.send(utf8Bytes(JSON.stringify({ type: 'history', ...question })));
-    grove.advance(1_000);
-  }
-  expect(answers).toMatchObject([
-    { step: 'listed', seqs: expect.arrayContaining([1, seq]) },
-    { step: 'version', seq, patch: expect.any(Array) },
-    { step: 'version', payload: { seq } },
-    { step: 'missing', seq: 1 },
-  ]);
 });

@@ -321,6 +321,14 @@ describe('a secret for some readers', () => {
     await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }));
   });
 
+  // g[verify levels.unread-secret]
+  it('takes no evidence from members that read neither its old nor its new value', async () => {
+    await tryEdit(keyFor(one), true, ['the key that is tried']);
+    grove.advance(bakeMs + 20_000);
+    expect(await status()).toMatchObject({ state: 'promoted', verdict: 'passed' });
+    expect((await status()).failing_otherwise?.toSorted()).toEqual(['node-3', 'node-4']);
+  });
+
   it('fails its trial on a member that it takes the secret from', async () => {
     await tryEdit(keyFor(two), true, ['the key that is tried']);
     grove.advance(20_000);

@@ -145,19 +145,17 @@ function hears(
   hello: Extract<PeerEvent, { type: 'hello' }>,
   { input }: PeerStart,
 ): Outcome {
-  const { grove_id, our_seq, our_payload_hash, our_fingerprint, our_role, nonce, protocol_version } = hello;
+  const { grove_id, our_seq, our_payload_hash, our_fingerprint, nonce, protocol_version } = hello;
   if (input.fingerprint === input.ownFingerprint) {
     const cloned = nonce === input.boot ? [] : ['peer.cloned'];
     return { ...closes(memory, duplicate), others: cloned };
   }
   if (our_fingerprint !== input.fingerprint) return closes(memory, protocolError);
-  if (protocol_version < 1) return aborts(memory, { other: 'unsupported_protocol_version' });
+  if (protocol_version < 2) return aborts(memory, { other: 'unsupported_protocol_version' });
   const groves = [input.groveId, memory.hello?.grove_id ?? null, grove_id].filter(
     (grove) => grove !== null && grove !== nilGrove,
   );
   if (new Set(groves).size > 1) return aborts(memory, 'grove_mismatch');
-  if (our_role === 'leader' && input.fingerprint !== input.leaderFingerprint)
-    return aborts(memory, 'leader_mismatch');
   if (our_seq < (memory.hello?.our_seq ?? 0)) return aborts(memory, 'seq_regression');
   const known = {
     ...memory,

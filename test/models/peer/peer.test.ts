@@ -3,5 +3,5 @@ import { checkModel } from '../check-model.ts';
 import { peerModel } from './peer-model.ts';
 
 // g[verify gossip.hello] g[verify gossip.abort] g[verify gossip.advice] g[verify gossip.duplicate-links]
-// g[verify message.leader-role] g[verify message.seq-regression]
+// g[verify message.seq-regression]
 checkModel(peerModel);

@@ -9,7 +9,7 @@ const standing = (change: Partial<OurStanding> = {}): OurStanding => ({
   fingerprint: ourFp,
   leaderFingerprint: leader.fingerprint,
   groveId,
-  protocolVersion: 1,
+  protocolVersion: 2,
   ...change,
 });
 const judge = (hello: Partial<HelloMessage>, ours: Partial<OurStanding> = {}, fingerprint = theirFp) =>
@@ -17,7 +17,7 @@ const judge = (hello: Partial<HelloMessage>, ours: Partial<OurStanding> = {}, fi
 
 describe('judgeHello', () => {
   it('accepts a hello whatever payload it claims', () => {
-    for (const our_seq of [0, 41, 42, 43]) expect(judge({ our_seq })).toEqual({ kind: 'accept', speak: 1 });
+    for (const our_seq of [0, 41, 42, 43]) expect(judge({ our_seq })).toEqual({ kind: 'accept', speak: 2 });
   });
 
   it('gives the same answer to the same hello twice', () => {
@@ -35,11 +35,11 @@ describe('judgeHello', () => {
   });
 
   // g[verify message.protocol-version]
-  it('speaks the smaller version, and aborts below 1', () => {
-    expect(judge({ protocol_version: 9 })).toMatchObject({ speak: 1 });
+  it('speaks the smaller version, and aborts below 2', () => {
+    expect(judge({ protocol_version: 9 })).toMatchObject({ speak: 2 });
     expect(judge({ protocol_version: 2 }, { protocolVersion: 3 })).toMatchObject({ speak: 2 });
     const reason = { other: 'unsupported_protocol_version' };
-    expect(judge({ protocol_version: 0 })).toEqual({ kind: 'abort', reason });
+    expect(judge({ protocol_version: 1 })).toEqual({ kind: 'abort', reason });
     expect(judge({ protocol_version: -1 })).toEqual({ kind: 'abort', reason });
   });
 
@@ -58,19 +58,12 @@ describe('judgeHello', () => {
     expect([again(42), again(43)]).toMatchObject([{ kind: 'accept' }, { kind: 'accept' }]);
   });
 
-  // g[verify message.leader-role]
-  it('takes the role of leader from the leader alone', () => {
-    expect(judge({ our_role: 'leader' })).toEqual({ kind: 'abort', reason: 'leader_mismatch' });
-    const hello = { our_role: 'leader' as const, our_fingerprint: leader.fingerprint };
-    expect(judge(hello, {}, leader.fingerprint)).toMatchObject({ kind: 'accept' });
-  });
-
   // g[verify message.joining-hello]
   it('accepts a peer that joins, and any grove while joining, but for an invite that names one', () => {
     const joining = { grove_id: nilUuid, our_seq: 0, our_payload_hash: '' };
-    expect(judge(joining)).toEqual({ kind: 'accept', speak: 1 });
-    expect(judge(joining, { groveId: null })).toEqual({ kind: 'accept', speak: 1 });
-    expect(judge({ grove_id: otherGroveId }, { groveId: null })).toEqual({ kind: 'accept', speak: 1 });
+    expect(judge(joining)).toEqual({ kind: 'accept', speak: 2 });
+    expect(judge(joining, { groveId: null })).toEqual({ kind: 'accept', speak: 2 });
+    expect(judge({ grove_id: otherGroveId }, { groveId: null })).toEqual({ kind: 'accept', speak: 2 });
     expect(judge({ grove_id: otherGroveId }, { groveId })).toMatchObject({ reason: 'grove_mismatch' });
   });
 });
