@@ -97,7 +97,7 @@ function checkDoubts({ render, check }: AppDefinition): readonly Doubt[] {
     if (hasPlaceholder(check)) return [placeholderDoubt(path, candidateMark)];
     const testsOnlyValues = paramVariablesIn(script).length > 0 && !script.includes(target);
     if (script.includes(candidateMark) || testsOnlyValues) return [];
-    const message = `does not name ${candidateMark}, so it tests the old file, and the new one only once that is in place (on nodes before 0.5.0, never): give it "${candidateMark}", or move it out of render`;
+    const message = `does not name ${candidateMark}, so it tests the old file, and the new one only once that is in place: give it "${candidateMark}", or move it out of render`;
     return [{ path, message }];
   });
   const remedy = `the path, or move the check to its file in render and write ${candidateMark}`;

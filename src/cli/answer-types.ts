@@ -29,7 +29,7 @@ type ValueOf<Row, Field> = Row extends unknown ? Row[Field & keyof Row] : never;
 type Widened<Value> = Value extends string ? string : Value extends boolean ? boolean : Value;
 
 /**
- * A whole answer as a printing function of 0.2.0 takes it, whose callers pass what a schema of `released-answers.ts` has left. At any
+ * A whole answer as a printing function takes it. At any
  * depth a field is optional unless it is `Needed`, and takes any word. Lists of actions stay as they are.
  */
 export type Shown<Answer, Needed extends string> = Answer extends string

@@ -27,15 +27,9 @@ import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 export type { EventType } from '../../machines/event-types.ts';
 export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
 export type {
-  Advice,
   GroveState,
   GroveStatus,
-  HistoryEntry,
-  MemberStanding,
   PeerStatus,
-  Problem,
-  ProblemCode,
-  Rollout,
   RolloutSentence,
   SharedFailure,
 } from '../operator/control.ts';

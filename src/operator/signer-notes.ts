@@ -17,23 +17,12 @@ export function olderListNotes(control: SignersControl, list: SignerList): reado
 }
 
 // i[impl signers.older-list]
-/** Also warns of members that would take the list unchecked. */
 export function publishedListNotes(control: SignersControl, wanted: Change): readonly string[] {
   return (wanted.kind === 'settings' ? (wanted.set ?? []) : []).flatMap(({ kind, value }) => {
     const read = kind === 'app' && mayWriteList(value, {}) ? readSignedApp(value) : null;
     const parsed = read?.ok === true ? parseDefinitionFile(read.value.text, 'signed') : null;
     const list = parsed?.ok === true ? listWrittenBy(parsed.definition, {}) : null;
     if (parsed?.ok !== true || list === null) return [];
-    const hasOwnCheck = parsed.definition.render.some(({ check }) => check !== undefined);
-    return [...olderListNotes(control, list), ...(hasOwnCheck ? [] : uncheckedNotes(control))];
+    return olderListNotes(control, list);
   });
-}
-
-function uncheckedNotes(control: SignersControl): readonly string[] {
-  const known = control.signers();
-  return known.ok && known.value.members.some(({ state }) => state === 'unknown')
-    ? [
-        'Some members do not report their signing keys: see `apps signers`. Grove 0.3.0 does not check a list, and would take an older one too: upgrade such members.',
-      ]
-    : [];
 }

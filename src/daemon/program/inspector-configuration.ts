@@ -2,8 +2,6 @@
 import { type InspectorSettings, inspectDefault, metricsDefault } from '../node-inspector.ts';
 import type { GivenSettings } from '../settings-table.ts';
 
-export { truth } from '../settings-table.ts';
-
 // w[impl page.configuration]
 /** The options of the servers that are switched on. `home` reads `~` in a path. A mistake is returned as words for the operator. */
 export function inspectorOf(

@@ -144,9 +144,8 @@ it('no wait ends while an app is busy that the report has no room to name', () =
   );
 });
 
-it('a restart under unreadable hours is not done while it runs, nor on a member that cannot say so', () => {
+it('a restart under unreadable hours is not done while it runs', () => {
   expect(endings(['window-unreadable', 'on-probation'])).toMatch(/^4 - - -/);
-  expect(endings(['window-unreadable'], { features: ['retry', 'site'] })).toMatch(/^4 4\? 4\?/);
 });
 
 it('a wait gives a stuck member a moment, because the report of a resumed hold may be on its way', () => {

@@ -439,37 +439,6 @@ it('reports with long attachments get a line each, and are sent in several batch
   expect(sent(run(state, { type: 'relay.due' }).outputs)).toEqual([['a', ['far']]]);
 });
 
-// g[verify report.mixed]
-it('the leader tells at once of a member that drops attachments, and a member with attachments reports again', () => {
-  const said = (author: string, count: number, more: object = {}) => ({
-    ...reportOf(author, count),
-    features: ['capacity'],
-    ...more,
-  });
-  const made = (report: ReturnType<typeof said>) => ({ type: 'report.made', report, now }) as const;
-  const heard = (fingerprint: string, report: ReturnType<typeof reportOf>) =>
-    numbersFrom('a', { reports: [{ fingerprint, report }] });
-  const [uniform, mixed] = [said(leader.fingerprint, 10), said(leader.fingerprint, 11, { mixed: true })];
-  const due = { type: 'report.due' } as const;
-  const again = { do: 'make-report', isForced: true };
-
-  const leading = run(
-    { ...member, fingerprint: leader.fingerprint, rank: 0 },
-    greeted('a', one),
-    due,
-    made(uniform),
-  ).state;
-  expect(run(leading, heard(one, said(one, 5)), due).outputs).not.toContainEqual(again);
-  expect(run(leading, heard(one, reportOf(one, 5)), due).outputs).toContainEqual(again);
-  expect(sent(run(leading, made(mixed)).outputs)).toEqual([['a', ['leader']]]);
-
-  const following = run(member, greeted('a', one), heard(leader.fingerprint, uniform), due).state;
-  const after = (more: object) =>
-    run(following, made(said(own, 5, more)), heard(leader.fingerprint, mixed), due).outputs;
-  expect(after({ attached: attach({ states: {} }).attached })).toContainEqual(again);
-  expect(after({})).not.toContainEqual(again);
-});
-
 // g[verify report.paced]
 describe('a hub with more reports than its line takes', () => {
   const report = { ...reportOf(far, 5), filler: 'x'.repeat(1_000) };

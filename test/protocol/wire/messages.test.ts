@@ -141,14 +141,14 @@ describe('hello', () => {
     const hash = 'ab'.repeat(32);
     expect(text(encodeMessage(exampleHello({ push: 'version' })))).toBe(
       `{"type":"hello","grove_id":"0b0f6c1e-6a3e-4f0e-9f53-1d2c3b4a5968","our_seq":42,"our_payload_hash":"${hash}",` +
-        `"our_role":"follower","our_fingerprint":"${firstFp}","protocol_version":1,"nonce":123,"push":"version"}`,
+        `"our_role":"follower","our_fingerprint":"${firstFp}","protocol_version":2,"nonce":123,"push":"version","large":true}`,
     );
   });
 
   // g[verify message.hello-nonce]
   it('carries its boot number as a bare integer of up to 64 bits, digit for digit', () => {
     const hello = exampleHello({ nonce: '18446744073709551615' });
-    expect(text(encodeMessage(hello))).toContain('"nonce":18446744073709551615}');
+    expect(text(encodeMessage(hello))).toContain('"nonce":18446744073709551615,');
     expect(parseMessage(encodeMessage(hello))).toEqual({ ok: true, value: hello });
     for (const nonce of ['', '01', '-1', '1.5', '1e3', '12x']) {
       expect(() => encodeMessage(exampleHello({ nonce }))).toThrow('nonce');
@@ -202,7 +202,7 @@ describe('hello', () => {
   // g[verify message.patch]
   it('declares with `patches: true` that its sender applies patches; any other value means no', () => {
     expect(text(encodeMessage(exampleHello({ push: 'version', patches: true })))).toMatch(
-      /"push":"version","patches":true}$/,
+      /"push":"version","patches":true,/,
     );
     expect(parse(line({ patches: true }))).toEqual({ ok: true, value: exampleHello({ patches: true }) });
     for (const patches of [false, 1, 'true', undefined])

@@ -85,8 +85,7 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Memb
   // Without values, the node counts members by the grove's version, which says less than the releases.
   const showsValues = !hasReleases(app) || app.members.some(({ values }) => values.length > 0);
   const running = showsValues ? app.running.slice(0, runningShownMax) : [];
-  // A leader before 0.9.0 does not say whether there is an earlier release.
-  const hasTarget = app.can_roll_back ?? hasReleases(app);
+  const hasTarget = app.can_roll_back === true;
   // After a failure the last good release may be unhealthy, and the dialog then offers the others.
   const canRollBack = hasTarget || (app.failed_definitions !== undefined && app.releases !== undefined);
   const others = members_count - running.reduce((sum, one) => sum + one.members_count, 0);

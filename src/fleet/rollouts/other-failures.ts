@@ -1,10 +1,9 @@
 /** The field `failing_otherwise` of an ended trial. */
 
-import { cannotRunAny, isAppObstacle } from '../../fleet/rollouts/app-readiness.ts';
-import type { JudgedMember } from '../../fleet/rollouts/grove-verdicts.ts';
-import { changedNames } from '../../protocol/levels/member-values.ts';
-import { failsApartFrom } from '../../protocol/reports/report-details.ts';
+import { changedNames, failsApartFrom } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
+import { cannotRunAny, isAppObstacle } from './app-readiness.ts';
+import type { JudgedMember } from './grove-verdicts.ts';
 
 // g[impl trial.other-failures]
 /** The member has taken the promoted change, and fails only in apps whose values the change left as they were. */
