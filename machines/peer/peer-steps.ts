@@ -87,7 +87,6 @@ export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: P
       type: 'link.greeted' as const,
       linkId,
       fingerprint,
-      readsReports: hello.reports === true,
       boot: hello.nonce,
     };
     return sending({ do: 'reports', event });

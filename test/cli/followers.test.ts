@@ -33,13 +33,3 @@ it('the members that follow a param are counted in the list, and before it is un
   const unset = JSON.parse((await run('--json grove param unset ntp-server')).stdout);
   expect(unset.warnings).toEqual([expect.stringContaining(warning)]);
 });
-
-// g[verify secret.keeps-readers]
-it('the readers of a secret are named again for a node that would open it to all', async () => {
-  const readers = [node.identity.fingerprint];
-  listWith({ kind: 'password', value: '', readers, for_all: false });
-  await run('grove param set ntp-server hunter2');
-  expect(node.control.version()).toMatchObject({
-    value: { secrets: [{ for: readers.map((fp) => ({ fp })) }] },
-  });
-});

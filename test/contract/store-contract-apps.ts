@@ -237,11 +237,17 @@ export function operations(store: () => GroveStore): void {
   it('that an operator cancelled leaves the app held until something is run for it', () => {
     const id = begun();
     store().apps.finishOperation({ ...ending, id, state: 'failed', detail: 'cancelled', held: 'cancelled' });
-    expect(store().apps.app('web')).toMatchObject({ held: 'cancelled', lastError: 'cancelled' });
+    expect(store().apps.app('web')).toMatchObject({
+      phase: { is: 'stopped', why: 'cancelled' },
+      lastError: 'cancelled',
+    });
     const again = store().apps.changeApp(changeOf('web', { generation: 2, operation })) ?? 0;
-    expect(store().apps.app('web')).toMatchObject({ held: null });
+    expect(store().apps.app('web')).toMatchObject({ phase: { is: expect.not.stringMatching('stopped') } });
     store().apps.finishOperation({ ...ending, id: again, state: 'succeeded' });
-    expect(store().apps.app('web')).toMatchObject({ held: null, lastError: null });
+    expect(store().apps.app('web')).toMatchObject({
+      phase: { is: expect.not.stringMatching('stopped') },
+      lastError: null,
+    });
   });
 
   // g[verify apps.history]

@@ -58,8 +58,6 @@ export interface TreeLink {
   readonly beganLazy: boolean;
   /** The peer grafted the link, which makes it eager for payloads of any length. */
   readonly grafted: boolean;
-  /** The peer's program does not know lazy links: it is sent whole payloads. */
-  readonly lacksPush: boolean;
   readonly readsPatches: boolean;
   /** The last patch could not be applied, so the peer has to send the next payload whole. */
   readonly needsWhole: boolean;
@@ -371,7 +369,6 @@ class Turn {
       isModeUnsent: false,
       beganLazy: weWant === 'hello',
       grafted: false,
-      lacksPush: false,
       readsPatches: false,
       needsWhole: false,
       sent: null,
@@ -455,7 +452,6 @@ class Turn {
     noted.claimedSeq = claimed.seq;
     noted.theyWant = hello.push ?? 'version';
     noted.grafted = hello.push === 'version' && (link.grafted || isGraft);
-    noted.lacksPush = hello.push === undefined;
     noted.readsPatches = hello.patches === true;
     return noted;
   }
@@ -508,8 +504,8 @@ class Turn {
   }
 
   /** Whether the peer gets its payloads over this link. An eager link carries long payloads only after a graft or a first payload. */
-  #feeds({ theyWant, lacksPush, grafted, sent }: TreeLink): boolean {
-    return theyWant === 'version' && (!hasLongPayloads(this.state) || lacksPush || grafted || sent !== null);
+  #feeds({ theyWant, grafted, sent }: TreeLink): boolean {
+    return theyWant === 'version' && (!hasLongPayloads(this.state) || grafted || sent !== null);
   }
 
   // g[impl gossip.revocation]
@@ -836,7 +832,7 @@ class Turn {
 
   #wantAnnouncements(linkId: string): void {
     const link = this.#link(linkId);
-    if (link === undefined || link.lacksPush || (link.weWant === 'hello' && !link.isModeUnsent)) return;
+    if (link === undefined || (link.weWant === 'hello' && !link.isModeUnsent)) return;
     this.#update(linkId, { weWant: 'hello' });
     this.#sayHello(linkId);
   }
@@ -844,7 +840,7 @@ class Turn {
   /** The next hello carries the new push mode, and is sent even if the peer knows which payload we hold. */
   #wantLater(linkId: string, push: PushMode): void {
     const link = this.#link(linkId);
-    if (link === undefined || link.lacksPush || link.weWant === push) return;
+    if (link === undefined || link.weWant === push) return;
     this.#update(linkId, { weWant: push, isModeUnsent: true });
   }
 
@@ -863,7 +859,7 @@ class Turn {
   /** A peer that is ahead takes any hello that wants payloads for a request, and another peer was asked already. */
   #wouldSendCopy(link: TreeLink): boolean {
     const asked = this.state.search?.asked?.linkId;
-    if (asked === undefined || asked === link.linkId || link.lacksPush || link.needsWhole) return false;
+    if (asked === undefined || asked === link.linkId || link.needsWhole) return false;
     return hasLongPayloads(this.state) && this.#isBehind(link);
   }
 
@@ -906,7 +902,6 @@ class Turn {
     if (!isLater(version, theirs)) return true;
     // g[impl gossip.joiner]
     if (theirs.seq === 0 && trigger !== 'verified') return true;
-    if (link.lacksPush) return true;
     if (link.theyWant !== 'version') return false;
     // g[impl gossip.announce-first]
     const isPatchFirst = trigger === 'verified' && isFirstToHave(this.state);

@@ -27,13 +27,13 @@ export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink
 
 /** The link with the leader, which may be younger than the report that gave this node its rank. */
 export function leaderLinkOf({ standing, links }: RelayFacts): RelayLink | undefined {
-  return links.find((link) => link.readsReports && link.fingerprint === standing?.leaderFingerprint);
+  return links.find((link) => link.fingerprint === standing?.leaderFingerprint);
 }
 
 /** Neighbours that have the leader's newest report, and so know their rank. */
 export function informedLinks(facts: RelayFacts): readonly RelayLink[] {
   const count = countOf(facts, facts.standing?.leaderFingerprint ?? '');
-  return facts.links.filter((one) => one.readsReports && one.leaderCount === count && isOfMember(facts, one));
+  return facts.links.filter((one) => one.leaderCount === count && isOfMember(facts, one));
 }
 
 // g[impl removal.sent-nothing-else]

@@ -30,7 +30,6 @@ export interface RelayFacts {
 export interface RelayLink {
   readonly linkId: string;
   readonly fingerprint: string;
-  readonly readsReports: boolean;
   /** The peer's process, as a report names its upstream. */
   readonly process?: Upstream;
   /** If this link ended a loss of the peer: the time at which that loss began. */
@@ -85,7 +84,6 @@ export type Greeting = {
   readonly type: 'link.greeted';
   readonly linkId: string;
   readonly fingerprint: string;
-  readonly readsReports: boolean;
   readonly boot?: string;
 };
 

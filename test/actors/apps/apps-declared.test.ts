@@ -224,13 +224,17 @@ describe('an operator', () => {
     expect(await member.askApp('web', { what: 'cancel' })).toMatchObject({ ok: true });
     grove.advance(400_000);
     expect(member.hooks.running).toBe(0);
-    expect(member.store.apps.app('web')).toMatchObject({ held: 'cancelled by an operator' });
+    expect(member.store.apps.app('web')).toMatchObject({
+      phase: { is: 'stopped', why: 'cancelled by an operator' },
+    });
     expect(runsOf(member)).toHaveLength(2);
     member.hooks.manner = () => ({});
     await leader.set('hail', 'third');
     grove.advance(1_000);
     expect(runsOf(member).at(-1)).toEqual(['changed', { greeting: 'third' }]);
-    expect(member.store.apps.app('web')).toMatchObject({ held: null });
+    expect(member.store.apps.app('web')).toMatchObject({
+      phase: { is: expect.not.stringMatching('stopped') },
+    });
     expect(await member.askApp('web', { what: 'cancel' })).toMatchObject({ ok: false });
   });
 });

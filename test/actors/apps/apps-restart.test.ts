@@ -142,13 +142,19 @@ describe('a node that starts again', () => {
     grove.advance(400_000);
     expect(node.hooks.runs).toEqual([]);
     expect(node.store.apps.app('web')).toMatchObject({
-      held: 'the node ended 3 times while on_change (/bin/changed) ran, or after it had failed',
+      phase: {
+        is: 'stopped',
+        why: 'the node ended 3 times while on_change (/bin/changed) ran, or after it had failed',
+      },
     });
     node.hooks.manner = () => ({});
     expect(await node.askApp('web', { what: 'retry' })).toMatchObject({ ok: true });
     grove.advance(100);
     expect(runsOf(node)).toEqual([['retry', { greeting: 'deadly' }]]);
-    expect(node.store.apps.app('web')).toMatchObject({ held: null, lastError: null });
+    expect(node.store.apps.app('web')).toMatchObject({
+      phase: { is: expect.not.stringMatching('stopped') },
+      lastError: null,
+    });
   });
 });
 

@@ -49,7 +49,7 @@ it('a member that vanishes before it confirms is lost after that version, and on
   const partsOf = (node: TestNode) => ({ ...node, ownFingerprint: node.fingerprint, loopbackOnly: false });
   expect(rolloutCountsOf(partsOf(leader))).toEqual({
     states: new Map(Object.entries({ 'up-to-date': 2, off: 1, revoked: 0 })),
-    ...{ lost: 1, older: 0, unhealthy: 0, isThrough: false },
+    ...{ lost: 1, unhealthy: 0, isThrough: false },
   });
   expect(standingsOf(partsOf(leader), new Set([member.fingerprint]))).toMatchObject([
     { state: 'off', lost: true },

@@ -62,6 +62,7 @@ function startTree() {
   bindResources(actor.system, {
     links: { get: (id: string) => links.get(id) ?? null },
     ports: { clock },
+    windows: { absence: { noteGreeting: () => {} } },
   } as unknown as NodeResources);
   actor.start();
   const send = (...events: readonly (SupervisorToTree | TreeEvent)[]) => {

@@ -16,7 +16,7 @@ afterEach(async () => {
 const password = { kind: 'secret', name: 'smtp-password', secretKind: 'password', for: null } as const;
 
 /** Lets the node share keys as in the daemon. Returns how many timers it set for that. */
-function watch({ system, store, clock, fingerprint: ownFingerprint }: TestNode): () => number {
+function watch({ system, clock, fingerprint: ownFingerprint }: TestNode): () => number {
   let timers = 0;
   const counted: Clock = {
     setTimeout: (callback, delayMs) => {

@@ -131,7 +131,6 @@ describe('the first hello of a peer', () => {
   // g[verify gossip.announce-first]
   check([
     ['is not answered with a long payload, which the hellos announced', openedLong, greets('a', 'l4'), []],
-    ['without wishes is answered with a long payload too', openedLong, greetsPlainly('a', 'l4'), ['a: l5']],
   ]);
 
   // g[verify gossip.joiner] g[verify gossip.fork]
@@ -256,12 +255,6 @@ describe('a verified payload', () => {
       walk(one, says('b', 'p5')),
       publishes('l6'),
       ['b: l6 as patch of p5'],
-    ],
-    [
-      'that is long goes at once to a peer that knows no announcements',
-      walk(holding('p5'), opens('a'), greetsPlainly('a', 'p5')),
-      publishes('l6'),
-      ['a: l6'],
     ],
     [
       'follows the first one of a joining node',
@@ -631,12 +624,6 @@ describe('a payload that comes a second time', () => {
       'does not change two links to one peer, one of which is about to close',
       walk(fed, opens('b2'), greets('b2', 'p5')),
       copies('b', 'p5'),
-      [],
-    ],
-    [
-      'does not change a link to a peer that knows no lazy links',
-      walk(fed, opens('e'), greetsPlainly('e', 'p5')),
-      copies('e', 'p5'),
       [],
     ],
   ]);

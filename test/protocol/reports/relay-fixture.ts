@@ -45,8 +45,8 @@ export function run(state: RelayState, ...events: readonly RelayEvent[]) {
   return { state, outputs };
 }
 
-export const greeted = (linkId: string, fingerprint: string, readsReports = true): RelayEvent => {
-  return { type: 'link.greeted', linkId, fingerprint, readsReports };
+export const greeted = (linkId: string, fingerprint: string): RelayEvent => {
+  return { type: 'link.greeted', linkId, fingerprint };
 };
 /** The peer of this link has the leader's report, so many links from the leader. */
 export const leaderFrom = (linkId: string, rank: number, count = 10): RelayEvent => {

@@ -31,7 +31,7 @@ import {
 
 // g[verify report.leader]
 it('the leader’s report goes on over every link but the one that brought it, and to links that come later', () => {
-  const linked = run(member, greeted('a', one), greeted('b', other), greeted('old', far, false)).state;
+  const linked = run(member, greeted('a', one), greeted('b', other)).state;
   const { state, outputs } = run(linked, leaderFrom('a', 1));
   expect([sent(outputs), state.rank]).toEqual([[['b', ['leader']]], 2]);
   expect(sent(run(state, leaderFrom('b', 1)).outputs)).toEqual([]);
