@@ -24,6 +24,8 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/cli/': ['clock', 'timers', 'environment', 'console'],
   'src/demo/': ['clock', 'timers', 'environment', 'console'],
   'src/helper/seedling-helper.ts': ['clock', 'timers', 'environment'],
+  // It hands the environment on to a child process, and reads nothing from it.
+  'src/files/name-look-up.ts': ['environment'],
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
   'src/apps/rules/': [],
