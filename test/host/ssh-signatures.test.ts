@@ -1,7 +1,7 @@
 /** Signed definitions and lists of signers, with the real ssh-keygen. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -43,6 +43,18 @@ describe('a signed definition', () => {
     expect(await verifySignedApp(value, trusted, {})).toEqual({
       ok: false,
       reason: { code, message: expect.stringContaining(words) },
+    });
+  });
+
+  it('is not called bad when ssh-keygen refuses to run for a user that /etc/passwd lacks', async () => {
+    const bin = join(directory, 'nameless');
+    mkdirSync(bin);
+    const asNameless = 'setpriv --reuid=54321 --regid=54321 --clear-groups ssh-keygen "$@"';
+    writeFileSync(join(bin, 'ssh-keygen'), `#!/bin/sh\nPATH=/usr/bin:/bin exec ${asNameless}\n`, {
+      mode: 0o755,
+    });
+    expect(await verifySignedApp(signed, trusted, { PATH: bin })).toMatchObject({
+      reason: { code: 'cannot-verify', message: expect.stringContaining('add that user to /etc/passwd') },
     });
   });
 
