@@ -197,6 +197,13 @@ describe('for a person', () => {
     expect((await run(['grove', 'apply', '-'], { stdin: JSON.stringify(asJson) })).exitCode).toBe(0);
   });
 
+  it('export escapes a direction override on a terminal, and keeps it for a file', async () => {
+    await lead();
+    await text('set', 'greeting', 'a\u202eb');
+    expect((await run(['export'], { terminal: true })).stdout).toContain('a\\u{202e}b');
+    expect(await text('export')).toContain('a\u202eb');
+  });
+
   it('an invite is shown as the command to run', async () => {
     await result('/grove/init', { label: 'clinic-1' });
     expect(await text('grove', 'invite', other, 'clinic-7')).toMatch(

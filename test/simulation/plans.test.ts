@@ -36,6 +36,11 @@ describe('a plan from a file', () => {
   ])('is refused with %s', (_what, text, problem) => {
     expect(parsePlan(text)).toEqual({ problem: expect.stringContaining(problem) });
   });
+
+  it('names the first mistakes of thousands, and counts them all', () => {
+    const read = parsePlan(JSON.stringify(Array(9_000).fill({ at: 0, do: 'explode' })));
+    expect(read).toEqual({ problem: expect.stringMatching(/^.{0,1000}the first 5 of 9000 mistakes\.$/s) });
+  });
 });
 
 describe('the plan of a run without a scenario', () => {

@@ -4,6 +4,7 @@ import { exportSettings } from '../../settings/index.ts';
 import { readVersion } from '../apply/read-version.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
+import { terminalText } from '../output.ts';
 import { type VersionName, versionName } from '../version-name.ts';
 
 export function addExportCommand(grove: Command, run: Run): void {
@@ -29,5 +30,5 @@ async function exportFile(
   const exported = payload.groups === undefined ? null : await request('/grove/export');
   const { text, json } = exportSettings(payload, exported?.filled_by_tokens);
   output.result(json);
-  if (!output.json) io.stdout.write(text);
+  if (!output.json) io.stdout.write(io.stdout.isTTY === true ? terminalText(text) : text);
 }
