@@ -1,6 +1,6 @@
 /** What history keeps beyond its newest 200 versions. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { formatTimestamp } from '../../src/protocol/index.ts';
+import { formatTimestamp, payloadBytesMax } from '../../src/protocol/index.ts';
 import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { fingerprint, payloadCommit, text } from './payload-fixture.ts';
@@ -57,4 +57,14 @@ it('keeps the daily versions when large ones pass the bytes of the history', () 
   expect(store.historyHeads({ limit: 200, beforeSeq: 14 }).map((head) => head.seq)).toEqual([
     13, 12, 5, 3, 1,
   ]);
+});
+
+it.each([
+  ['plain', ''],
+  ['compressed', 'x'.repeat(payloadBytesMax)],
+])('tells which %s versions may have a trial, whatever their values say', (_form, value) => {
+  const params = [text('note', `"trial":${value}`)];
+  store.commitPayload(payloadCommit(1, { params }));
+  store.commitPayload(payloadCommit(2, { params, extra: { trial: {} } }));
+  expect([store.mayHaveTrial(1), store.mayHaveTrial(2)]).toEqual([false, true]);
 });
