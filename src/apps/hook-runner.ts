@@ -2,7 +2,7 @@
 import type { Clock, HookHandler, HookRun, HookRunner } from '../ports/index.ts';
 import { memoryDirectoryDefault } from './hook-input-file.ts';
 import { HookProcess } from './hook-process.ts';
-import { killMarked, runVariable } from './leftover-processes.ts';
+import { killMarked, markOfRun, runVariable } from './leftover-processes.ts';
 import { proxySecrets, proxyVariables } from './proxy-variables.ts';
 import { asItsUser } from './run-as-user.ts';
 import { type Environment, scrubEnvironment } from './scrubbed-environment.ts';
@@ -50,7 +50,7 @@ export function createHookRunner({
 
   return {
     run(run: HookRun, handler: HookHandler) {
-      const mark = `${node}/${run.id}`;
+      const mark = markOfRun(node, run.id);
       const seen = { ...scrubbed, ...(run.usesProxy && proxy), ...run.environment, [runVariable]: mark };
       const refused =
         closed === null
@@ -86,7 +86,7 @@ export function createHookRunner({
     },
 
     stopLeftover(id, done) {
-      clock.setTimeout(() => done(killMarked(`${node}/${id}`)), 0);
+      clock.setTimeout(() => done(killMarked(markOfRun(node, id))), 0);
     },
 
     close(done) {

@@ -3,11 +3,26 @@
  * session. Linux only. Processes with a cleared environment or another user are not found.
  */
 import { readdirSync, readFileSync } from 'node:fs';
+import type { AppTask } from '../ports/index.ts';
+import { runIdsOf } from './changes/index.ts';
 
 export const runVariable = 'GROVE_RUN';
 
 /** A process may start another while it is being killed, so the search is repeated up to this many times. */
 const passesMax = 8;
+
+export function markOfRun(node: string, runId: string): string {
+  return `${node}/${runId}`;
+}
+
+export function runsCommand(node: string, task: AppTask): boolean {
+  return runIdsOf(task).some((id) => markedProcesses(markOfRun(node, id)).length > 0);
+}
+
+/** Kills what still runs of a task whose process has ended. */
+export function killLeftovers(node: string, task: AppTask): void {
+  for (const id of runIdsOf(task)) killMarked(markOfRun(node, id));
+}
 
 // i[impl app.leftover]
 /** Kills every process that carries `mark`. Returns how many there were. Never throws. */

@@ -1,3 +1,4 @@
+import { killLeftovers } from '../apps/index.ts';
 import type { AppStepName } from '../apps/rules/app-types.ts';
 import type {
   AppChanges,
@@ -56,6 +57,15 @@ const messageCharactersMax = 512;
 export function refuseCall(hear: Hear, message: string): RunningTask {
   hear({ type: 'refused', message: printable(message, messageCharactersMax) });
   return { stop: () => {}, cancel: () => {} };
+}
+
+// g[impl actuation.leftovers]
+/** Hears a worker's answers. A command outlives a worker that is killed, and would run beside the app's next one. */
+export function withoutLeftovers(node: string, { request }: Call, hear: Hear): Hear {
+  return (answer) => {
+    if (answer.type === 'lost' && 'id' in request) killLeftovers(node, request);
+    return hear(answer);
+  };
 }
 
 /** A function cannot travel with a call, so the process that takes the call adds its own. */

@@ -24,7 +24,7 @@ export { offerRequestOf, requestOf } from './node-requests.ts';
 export { NotedOwners } from './noted-owners.ts';
 export { systemCopiesAt } from './owners-copies.ts';
 export { systemFilesAt } from './owners-files.ts';
-export { openShareWorker } from './share-worker.ts';
+export { openShareWorkers } from './share-worker.ts';
 export { isSetAside, SignedApps } from './signed-apps.ts';
 export { untrustedPath } from './trusted-paths.ts';
 export { judgeSystemApp, UserChanges } from './user-changes.ts';

@@ -6,7 +6,14 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, lstatSync } from 'node:fs';
-import { type CopyAccess, type Failed, failed, ownCopies, type WantedCopy } from '../apps/index.ts';
+import {
+  awaitFileAnswer,
+  type CopyAccess,
+  type Failed,
+  failed,
+  ownCopies,
+  type WantedCopy,
+} from '../apps/index.ts';
 import { fileReason, isRoot } from '../files/index.ts';
 import type { ActionOutcome, Clock, FileRights, InspectRequest } from '../ports/index.ts';
 import { type Account, accountOf, becomeUser, ownUsers } from './accounts.ts';
@@ -86,6 +93,7 @@ function copiesOf({ name, uid, gid }: Account, program: string, clock: Clock): C
     order: Order,
     serve?: (block: Block) => Promise<unknown>,
   ): Promise<ActionOutcome<Result>> {
+    let answered = awaitFileAnswer();
     return new Promise<ActionOutcome<Result>>((resolve, reject) => {
       const child = takeProcess()
         .removeAllListeners('message')
@@ -109,15 +117,19 @@ function copiesOf({ name, uid, gid }: Account, program: string, clock: Clock): C
           return resolve(reply.outcome);
         }
         silence = clock.setTimeout(kill, silenceMsMax);
+        answered();
+        answered = awaitFileAnswer();
         serve?.(reply.block).then(
           (bytes) => child.send({ bytes }),
           (error: unknown) => child.send({ problem: fileReason(error) }),
         );
       });
       child.send(order);
-    }).catch((error: unknown) =>
-      failed('file', `${order.target} cannot be used as ${name}: ${fileReason(error)}`),
-    );
+    })
+      .catch((error: unknown) =>
+        failed('file', `${order.target} cannot be used as ${name}: ${fileReason(error)}`),
+      )
+      .finally(() => answered());
   }
 
   return {

@@ -10,7 +10,14 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { type Failed, failed, ownFiles, type TargetFiles, type WantedFile } from '../apps/index.ts';
+import {
+  awaitFileAnswer,
+  type Failed,
+  failed,
+  ownFiles,
+  type TargetFiles,
+  type WantedFile,
+} from '../apps/index.ts';
 import { groupName, isRoot } from '../files/index.ts';
 import { errorText } from '../protocol/index.ts';
 import { type Account, accountOf, becomeUser, groupsOf } from './accounts.ts';
@@ -114,7 +121,9 @@ function ask<Asked extends Order>(
     child.on('error', reject);
     child.on('exit', () => resolve(result));
     child.send(order);
-  }).catch((error: unknown) => failure(errorText(error)));
+  })
+    .catch((error: unknown) => failure(errorText(error)))
+    .finally(awaitFileAnswer());
 }
 
 /** The child process: carries out one order as the user. The parent ends this process. */

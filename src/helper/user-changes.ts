@@ -11,9 +11,12 @@ import type { Duplex } from 'node:stream';
 import {
   type ClosableChanges,
   createHookRunner,
+  followPulse,
+  hasPulse,
   KeptFiles,
   openAppChanges,
   proxyVariables,
+  startPulse,
 } from '../apps/index.ts';
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 import { fileReason, userName } from '../files/index.ts';
@@ -22,7 +25,7 @@ import type { Clock, FileSeals } from '../ports/index.ts';
 import { assert } from '../protocol/index.ts';
 import { type Account, accountOf, becomeUser, findAccount, groupsOf, noAccount } from './accounts.ts';
 import { createCaller, serveCalls } from './call-stream.ts';
-import { type Call, type Perform, performOn, refuseCall, withReader } from './calls.ts';
+import { type Call, type Perform, performOn, refuseCall, withoutLeftovers, withReader } from './calls.ts';
 import { type NotedOwners, notesBeyond, ownersIn } from './noted-owners.ts';
 import { systemCopiesAt } from './owners-copies.ts';
 import { systemFilesAt } from './owners-files.ts';
@@ -56,6 +59,7 @@ interface Worker {
 /** Longer than the usual minute between health checks, because starting a process costs far more than a check. */
 export const idleMsDefault = 90_000;
 export const workerOption = '--worker';
+const pulseOption = '--pulse';
 export const workerDescriptor = 3;
 
 export class UserChanges {
@@ -88,7 +92,11 @@ export class UserChanges {
       return refuseCall(hear, `${this.#options.directory} cannot be prepared: ${fileReason(error)}`);
     }
     this.#options.clock?.clearTimeout(worker.idleTimer);
-    return worker.caller.call(call, hear, call.request.readObject);
+    return worker.caller.call(
+      call,
+      withoutLeftovers(this.#options.node, call, hear),
+      call.request.readObject,
+    );
   };
 
   /** Resolves when the workers have put unchecked files back, and ended. */
@@ -142,9 +150,10 @@ export class UserChanges {
   #start({ name, uid, gid, home }: Account, directory: string): Duplex {
     const { program, node, environment } = this.#options;
     const { PATH, LANG, LC_ALL, TZ } = environment;
+    const pulse = hasPulse() ? [pulseOption] : [];
     const child = spawn(
       process.execPath,
-      [helperThreadFlag, program, workerOption, name, `${uid}`, `${gid}`, directory, node],
+      [helperThreadFlag, program, workerOption, name, `${uid}`, `${gid}`, directory, node, ...pulse],
       {
         cwd: '/',
         env: {
@@ -157,9 +166,10 @@ export class UserChanges {
           LOGNAME: name,
           ...proxyVariables(environment),
         },
-        stdio: ['ignore', 'ignore', 'inherit', 'pipe'],
+        stdio: ['ignore', hasPulse() ? 'pipe' : 'ignore', 'inherit', 'pipe'],
       },
     );
+    if (child.stdout !== null) followPulse(child.stdout);
     const stream = child.stdio[workerDescriptor] as Duplex;
     child.on('error', (error) => stream.destroy(error));
     const running = new Promise<void>((resolve) => child.once('close', () => resolve()));
@@ -253,10 +263,11 @@ export function openOwnChanges(options: OwnChangesOptions) {
 
 /** The worker: gives up the rights of root for good, and serves its parent until the parent closes the stream. */
 export async function work(
-  [name = '', uid = '', gid = '', directory = '', node = '']: readonly string[],
+  [name = '', uid = '', gid = '', directory = '', node = '', option]: readonly string[],
   parts: Pick<OwnChangesOptions, 'clock' | 'environment' | 'warn'>,
 ): Promise<void> {
   becomeUser({ name, uid: Number(uid), gid: Number(gid) });
+  if (option === pulseOption) startPulse(parts.clock);
   const own = openOwnChanges({ ...parts, directory, node });
   const stream = new Socket({ fd: workerDescriptor });
   serveCalls(

@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import {
-  askShare,
   createAppActions,
   createHookRunner,
   KeptFiles,
+  ownCopies,
   systemCalls,
 } from '../../src/apps/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
@@ -208,25 +208,6 @@ describe('a data directory that takes no copy', () => {
   });
 });
 
-// i[verify app.share]
-it.runIf(mayMount)(
-  'a share that is silent for 30 seconds is named at once, until it answers again',
-  async () => {
-    const directory = temporaryDirectory();
-    const point = join(directory, 'share');
-    const server = await bindDirectory(join(directory, 'server'), point);
-    expect(await askShare(point)).toBeNull();
-    server.kill('SIGSTOP');
-    await expect.poll(() => readFileSync(`/proc/${server.pid}/stat`, 'utf8')).toContain(') T ');
-    vi.useFakeTimers({ toFake: ['setTimeout'] });
-    const asked = askShare(point);
-    vi.advanceTimersByTime(30_000).useRealTimers();
-    for (const answer of [asked, askShare(point)]) expect(await answer).toContain(`${point} does not answer`);
-    server.kill('SIGCONT');
-    await expect.poll(() => askShare(point), { timeout: 60_000 }).toBeNull();
-  },
-);
-
 // i[verify app.mode-not-kept]
 it.runIf(mayMount)('a file on FAT with the right content needs no write, whatever its mode', async () => {
   const { actions, request } = open();
@@ -246,3 +227,21 @@ it.runIf(mayMount)('a file on FAT with the right content needs no write, whateve
     false,
   ]);
 });
+
+// i[verify app.mode-not-kept]
+it.runIf(mayMount)(
+  'files and directories are written on a FAT of another owner, which refuses chmod',
+  async () => {
+    const directory = temporaryDirectory();
+    const [card, boot] = [join(directory, 'card'), join(directory, 'boot')];
+    await bindDirectory(card, boot, ['--chmod-deny', '--chown-deny', '--xattr-none', '--force-user=daemon']);
+    const copy = { target: join(boot, 'firmware/wifi/blob'), size: 3, mode: 0o644, makesDirectory: false };
+    expect([
+      await open().write(join(boot, 'config.txt'), 'one'),
+      await ownCopies.makeDirectory(join(boot, 'firmware/wifi'), { mode: 0o755 }),
+      await ownCopies.write(copy, async () => Buffer.from('two')),
+    ]).toMatchObject(Array(3).fill({ ok: true }));
+    const read = (path: string) => readFileSync(join(card, path), 'utf8');
+    expect([read('config.txt'), read('firmware/wifi/blob')]).toEqual(['one', 'two']);
+  },
+);

@@ -10,6 +10,7 @@ import { systemClock } from '../../src/daemon/system-ports.ts';
 import { findAccount } from '../../src/helper/accounts.ts';
 import { createHelperClient, portOf, UserChanges } from '../../src/helper/index.ts';
 import { sourceTasks } from '../helper/source-fixture.ts';
+import { isRunning } from '../support/is-running.ts';
 import { asAnotherUser } from './readable-daemon.ts';
 import { createPlace, ctlProgram, daemonProgram, type Place } from './support.ts';
 
@@ -133,6 +134,21 @@ it.runIf(isRoot)('an idle worker ends, and the next call starts another', async 
   const { pid } = await run();
   await expect.poll(() => existsSync(`/proc/${pid}`), { timeout: 15_000 }).toBe(false);
   expect((await run()).pid).not.toBe(pid);
+});
+
+// g[verify actuation.leftovers]
+it.runIf(isRoot)('a command ends with the killed worker of its user', async () => {
+  const { socket } = await startHelper();
+  const [apps, work] = [place.directory('apps'), place.directory('work')];
+  for (const directory of [apps, work]) mkdirSync(directory, { mode: 0o755 });
+  chownSync(work, findAccount('daemon')?.uid ?? 0, 0);
+  const on_change = ['sh', '-c', `echo $$ > ${work}/pid; kill -KILL $PPID; exec sleep 300`];
+  const app = { app: 'web', user: 'daemon', on_change };
+  writeFileSync(join(apps, 'web.json'), JSON.stringify(app), { mode: 0o600 });
+  const tasks = sourceTasks(() => portOf(createHelperClient(socket).perform));
+  const { failure } = await tasks.change(appDefinitionSchema.parse(app));
+  expect(failure?.message).toContain('the process that works as daemon ended');
+  await expect.poll(() => isRunning(Number(readFileSync(join(work, 'pid'), 'utf8')))).toBe(false);
 });
 
 // i[verify helper.user]
