@@ -10,7 +10,6 @@ import {
   effectiveValues,
   type HeldApp,
   hiddenDiff,
-  hideSecrets,
   isStepDue,
   migrationOf,
   missingValues,
@@ -24,6 +23,7 @@ import {
   withValues,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, Comparison } from '../../src/ports/index.ts';
+import { hideSecrets } from '../../src/protocol/index.ts';
 import type { Refusal, Result } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import { isSecret, knownSecrets, readApp } from './app-values.ts';

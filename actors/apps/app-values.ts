@@ -177,3 +177,10 @@ export function sealValues(
 export function isSecret({ params }: AppDefinition, name: string): boolean {
   return params.find((param) => param.name === name)?.secret ?? false;
 }
+
+export function secretsOfApps(ports: Pick<GrovePorts, 'store' | 'secrets'>): readonly string[] {
+  return ports.store.apps
+    .apps()
+    .filter(({ definition }) => definition.params.some(({ secret }) => secret))
+    .flatMap((row) => secretValuesOf(readApp({ ports }, row)));
+}

@@ -8,6 +8,7 @@ import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSyn
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
 import { fileReason, isCode, replaceFileDurably, syncDirectory } from '../files/index.ts';
+import { openSecretBox } from '../keys/secret-box/index.ts';
 import type {
   AppFileRow,
   AppJournal,
@@ -26,7 +27,6 @@ import { pathsOfCommand } from './command-paths.ts';
 import { type CopiesOptions, openCopies } from './copies-directory.ts';
 import { hashOf, ownCopies } from './copy-file.ts';
 import { ownFiles } from './replace-file.ts';
-import { openSecretBox } from './secret-box.ts';
 
 export interface OpenChangesOptions
   extends Omit<AppActionsOptions, 'candidates' | 'filesAt'>,

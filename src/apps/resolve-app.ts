@@ -1,15 +1,9 @@
 /** What one definition makes of one member's values, by the rules that the member itself applies, and what is wrong with the result. */
-import { isSealed, memberLabelName, utf8Length } from '../protocol/index.ts';
+import { isSealed, memberLabelName, secretMark, utf8Length } from '../protocol/index.ts';
 import type { SealedValue, Value } from '../protocol/types.ts';
 import { fillHttpAddress } from './http-address.ts';
 import type { AppDefinition, AppParam, AppValues } from './rules/app-types.ts';
-import {
-  type AppProblem,
-  boundValueProblem,
-  commandsOf,
-  hookValuesBytesMax,
-  secretMark,
-} from './rules/index.ts';
+import { type AppProblem, boundValueProblem, commandsOf, hookValuesBytesMax } from './rules/index.ts';
 import { fillTemplate } from './template.ts';
 import { switchDoubt } from './template-doubts.ts';
 import { readTemplate, type Template } from './template-syntax.ts';

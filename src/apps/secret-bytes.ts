@@ -1,12 +1,6 @@
 /** Hides secrets in bytes, which may be no valid text: the output of a command, or a file that somebody edited. */
-import {
-  decodedForms,
-  hideEarlierSecrets,
-  hideForms,
-  hideOtherLines,
-  secretForms,
-  secretLineCharactersMin,
-} from './rules/index.ts';
+import { decodedForms, hideForms, secretForms, secretLineCharactersMin } from '../protocol/index.ts';
+import { hideEarlierSecrets, hideOtherLines } from './rules/index.ts';
 
 export interface CopySecrets {
   /** The present and earlier values of the app's secret params; null when the app has secrets and their values are unavailable. */

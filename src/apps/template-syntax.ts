@@ -6,17 +6,20 @@
  * reads an item (`{{.}}`, `{{.field}}`, `{{^-last}}`). Such a tag belongs to the innermost `{{#name}}` around it.
  */
 import Mustache from 'mustache';
-import { errorText, memberLabelName, nameInFile, printable } from '../protocol/index.ts';
-import type { Result } from '../protocol/types.ts';
-import { withHint } from '../text/index.ts';
 import {
   bytesHelperName,
+  errorText,
   type Helper,
   helperNames,
   helpers,
+  memberLabelName,
+  nameInFile,
   plain,
-  templateDepthMax,
-} from './rules/index.ts';
+  printable,
+} from '../protocol/index.ts';
+import type { Result } from '../protocol/types.ts';
+import { withHint } from '../text/index.ts';
+import { templateDepthMax } from './rules/index.ts';
 
 export interface TemplateProblem {
   readonly kind: 'template' | 'value';

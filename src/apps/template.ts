@@ -1,9 +1,17 @@
 /** Fills a template with an app's values. Values are data, and are never read as a template. */
-import { isObject, looksLikeRecord, paramNameOf, readRecord } from '../protocol/index.ts';
+import {
+  bytesHelperName,
+  decodedBytes,
+  isObject,
+  looksLikeRecord,
+  paramNameOf,
+  readRecord,
+  withCrlf,
+} from '../protocol/index.ts';
 import type { Json, Result } from '../protocol/types.ts';
 import { withHint } from '../text/index.ts';
 import type { AppValues } from './rules/app-types.ts';
-import { bytesHelperName, decodedBytes, renderedBytesMax, withCrlf } from './rules/index.ts';
+import { renderedBytesMax } from './rules/index.ts';
 import {
   attempt,
   type Part,

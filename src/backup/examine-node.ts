@@ -1,8 +1,9 @@
 /** Looks for damage in the files that a backup would be made of. Changes nothing. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readSecretKey, secretKeyFileName } from '../apps/index.ts';
 import { dropPageCache, inDataDirectory, UnsafeLinkError } from '../files/index.ts';
+import { readSecretKey, secretKeyFileName } from '../keys/secret-box/index.ts';
 import {
   databaseFiles,
   findDamage,

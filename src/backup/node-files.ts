@@ -1,5 +1,5 @@
 /** The files of a data directory that a backup contains, and those that go with them. */
-import { secretKeyFileName } from '../apps/index.ts';
+import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import { addressFileName, keysFileName, listenEverywhereFileName } from '../operator/index.ts';
 import { isRecoveryFileName } from '../protocol/index.ts';
 import { databaseFiles, recordFiles } from '../store/index.ts';

@@ -1,4 +1,5 @@
 /** Puts a node back from its backup, into a directory of this machine. */
+
 import {
   chmodSync,
   chownSync,
@@ -13,7 +14,6 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { secretKeyFileName } from '../apps/index.ts';
 import {
   createFileDurably,
   inDataDirectory,
@@ -30,6 +30,7 @@ import {
   withFileContent,
   withSafePath,
 } from '../files/index.ts';
+import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import type { Membership } from '../ports/store.ts';
 import { isError } from '../protocol/index.ts';
 import {

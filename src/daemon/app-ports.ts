@@ -2,14 +2,9 @@
 
 import { resolve } from 'node:path';
 import type { GrovePorts } from '../../actors/index.ts';
-import {
-  createAppActions,
-  createHookRunner,
-  KeptFiles,
-  openAppChanges,
-  openSecretBox,
-} from '../apps/index.ts';
+import { createAppActions, createHookRunner, KeptFiles, openAppChanges } from '../apps/index.ts';
 import { systemCopiesAt, systemFilesAt, untrustedPath } from '../helper/index.ts';
+import { openSecretBox } from '../keys/secret-box/index.ts';
 import type { FileSeals } from '../ports/index.ts';
 import type { NodeLog } from './log.ts';
 import { beFirstProcess } from './program/first-process.ts';

@@ -2,10 +2,11 @@
  * Keeps `apps.key` equal to its copy in the record. Any 32 bytes look like a key, so a file that differs counts as damaged, unless a
  * stored secret was sealed with it: an operator has then brought that key back.
  */
+
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { isSealedWith, readSecretKey, secretKeyFileName } from '../apps/index.ts';
 import { replaceFileDurably } from '../files/index.ts';
+import { isSealedWith, readSecretKey, secretKeyFileName } from '../keys/secret-box/index.ts';
 import type { AppStore } from '../ports/app-store.ts';
 import type { SecretBox } from '../ports/index.ts';
 import { errorText } from '../protocol/index.ts';

@@ -1,8 +1,9 @@
 /** The node's key, its second copy in the record, and the other files beside the database that a disk may damage. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { secretKeyFileName } from '../apps/index.ts';
 import { dropPageCache, replaceFileDurably } from '../files/index.ts';
+import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import { ensureLocalOperatorKey, listenEverywhereFileName, localKeyFileName } from '../operator/index.ts';
 import type { StoreCare } from '../ports/index.ts';
 import { errorText } from '../protocol/index.ts';

@@ -1,8 +1,10 @@
 /** Secrets in diffs and in copies of files, also values that the node no longer knows. */
+
 import { describe, expect, it } from 'vitest';
 import { HookOutput } from '../../src/apps/hook-output.ts';
-import { hiddenDiff, hideSecrets } from '../../src/apps/rules/hide-secrets.ts';
+import { hiddenDiff } from '../../src/apps/rules/hide-in-files.ts';
 import { copyWithoutSecrets } from '../../src/apps/secret-bytes.ts';
+import { hideSecrets } from '../../src/protocol/index.ts';
 
 const key = (body: string) => `-----BEGIN KEY-----\n${body}\n-----END KEY-----\n`;
 

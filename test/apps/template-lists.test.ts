@@ -1,8 +1,10 @@
 /** Lists, flags and binary files in templates. */
+
 import { expect, it } from 'vitest';
 import { renderTemplate } from '../../src/apps/index.ts';
-import { type AppValues, hideSecrets } from '../../src/apps/rules/index.ts';
+import type { AppValues } from '../../src/apps/rules/index.ts';
 import { copyWithoutSecrets } from '../../src/apps/secret-bytes.ts';
+import { hideSecrets } from '../../src/protocol/index.ts';
 
 function rendered(template: string, values: AppValues) {
   const result = renderTemplate(template, values);

@@ -1,4 +1,5 @@
 /** `seedling-ctl backup` and `restore` on real data directories, with the database open as in a running node. */
+
 import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import {
@@ -14,7 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { openSecretBox } from '../../src/apps/index.ts';
+import { openSecretBox } from '../../src/keys/secret-box/index.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { loadIdentity } from '../../src/transport/index.ts';
 import { type CtlRun, ctl, temporaryDirectory } from '../cli/ctl.ts';

@@ -3,11 +3,13 @@
  * signs that helpers escape and of words that none does, so a word shows a leak in whatever form.
  * `SECRET_SEED` and `SECRET_RUNS` choose other and more passwords.
  */
+
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { helperNames, renderTemplate } from '../../src/apps/index.ts';
+import { renderTemplate } from '../../src/apps/index.ts';
+import { helperNames } from '../../src/protocol/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { ctl } from '../cli/ctl.ts';
 import { operatedNode } from './secret-nodes.ts';

@@ -1,4 +1,5 @@
 /** What is read to compare the files of many apps at a node's start, with a real store and real files. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,8 +8,9 @@ import { FileWatch } from '../../../actors/apps/file-watch.ts';
 import { storeApp, writeFor } from '../../../actors/apps/phase-writer.ts';
 import { unsupervisedInbox } from '../../../actors/inbox.ts';
 import { createAppChanges } from '../../../src/apps/changes/index.ts';
-import { createAppActions, createHookRunner, KeptFiles, openSecretBox } from '../../../src/apps/index.ts';
+import { createAppActions, createHookRunner, KeptFiles } from '../../../src/apps/index.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
+import { openSecretBox } from '../../../src/keys/secret-box/index.ts';
 import { openStore } from '../../../src/store/index.ts';
 import { appOf, paramOf } from '../../actors/apps/app-fixture.ts';
 

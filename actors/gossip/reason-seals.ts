@@ -1,8 +1,12 @@
-/** Seals the reasons of this node's failing apps for the leader. */
-import { hideSecrets, secretValuesOf } from '../../src/apps/rules/index.ts';
-import { type AppReason, attachedTroublesMax, reasonText, sealReason } from '../../src/protocol/index.ts';
+/** Seals the reasons of this node's failing apps and configs for the leader. */
+import {
+  type AppReason,
+  attachedTroublesMax,
+  hideSecrets,
+  reasonText,
+  sealReason,
+} from '../../src/protocol/index.ts';
 import type { GrovePorts } from '../grove-ports.ts';
-import { readApp } from './app-values.ts';
 
 export type SealReason = (app: string, reason: AppReason, leaderKey: string) => string | null;
 
@@ -10,8 +14,11 @@ const keptMax = 2 * attachedTroublesMax;
 
 // g[impl report.reason]
 /** An unchanged reason keeps its seal. A new seal has new random bytes, and would make every report look like news. */
-export function reasonSeals(ports: Pick<GrovePorts, 'store' | 'secrets' | 'signer' | 'random'>): SealReason {
-  const { signer, store, random } = ports;
+export function reasonSeals(
+  ports: Pick<GrovePorts, 'signer' | 'random'>,
+  secretsOfApps: () => readonly string[],
+): SealReason {
+  const { signer, random } = ports;
   const kept = new Map<
     string,
     { readonly reason: string; readonly leaderKey: string; readonly sealed: string | null }
@@ -21,10 +28,7 @@ export function reasonSeals(ports: Pick<GrovePorts, 'store' | 'secrets' | 'signe
     const known = kept.get(app);
     if (known?.reason === reason && known.leaderKey === leaderKey) return known.sealed;
     // The app's own secrets are hidden already, but its command may have printed the file of another app.
-    const secrets = store.apps
-      .apps()
-      .filter(({ definition }) => definition.params.some(({ secret }) => secret))
-      .flatMap((row) => secretValuesOf(readApp({ ports }, row)));
+    const secrets = secretsOfApps();
     const place = { author: signer.fingerprint, app };
     const hide = (text: string) => hideSecrets(text, secrets);
     const sealed = sealReason(

@@ -6,9 +6,9 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import { closeSync, constants, fstatSync, lstatSync, openSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { createFileDurably, errorCode } from '../files/index.ts';
-import type { SecretBox, SecretFailure, SecretPlace } from '../ports/index.ts';
-import type { Result } from '../protocol/types.ts';
+import { createFileDurably, errorCode } from '../../files/index.ts';
+import type { SecretBox, SecretFailure, SecretPlace } from '../../ports/index.ts';
+import type { Result } from '../../protocol/types.ts';
 
 export const secretKeyFileName = 'apps.key';
 
