@@ -7,7 +7,8 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { fileURLToPath } from 'node:url';
+import { fileOf } from '../lib/builds.mjs';
 import { sleep } from '../lib/time.mjs';
 
 const [membersCount, appsCount, rounds, warmUps] = [2_000, 20, 20, 5];
@@ -74,7 +75,7 @@ async function compare(other) {
 
 /** A leader of the build at `root`, with a stored report of each member. It trusts no signer, so no app runs on this machine. */
 async function serve(root, dataDir) {
-  const load = (layer) => import(pathToFileURL(join(root, 'dist/src', layer, 'index.js')));
+  const load = (layer) => import(fileOf(root, `src/${layer}/index.js`));
   const [daemon, operator, protocol, store, transport] = await Promise.all(
     ['daemon', 'operator', 'protocol', 'store', 'transport'].map(load),
   );

@@ -2,13 +2,13 @@
 
 import { writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { packageRoot } from '../operator/index.ts';
 import type { Cast } from './demo-node.ts';
 import type { DemoDirectory } from './directory.ts';
 import type { OwnApp } from './own-app.ts';
 import { laptopOf } from './signed-app.ts';
 
-const program = fileURLToPath(new URL('../cli/seedling-ctl.js', import.meta.url));
+const program = join(packageRoot(), 'dist/src/cli/seedling-ctl.cjs');
 const script = 'ctl';
 
 /** Lines of text; those to paste are indented. `workingDirectory` is where the person will paste them. */

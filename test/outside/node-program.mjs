@@ -11,9 +11,7 @@ const realNow = Date.now;
 Date.now = () => realNow() + skewMs;
 
 /** @type {typeof import('../../src/daemon/index.ts')} */
-const { startNode } = await import(
-  new URL('../../dist/src/daemon/bundled/start-node.js', import.meta.url).href
-);
+const { startNode } = await import(new URL('../../dist/src/daemon/index.js', import.meta.url).href);
 const node = await startNode({ dataDir, listen: [address], tcp: false });
 /** Reads run one at a time, so that their order is known. */
 let reading = Promise.resolve();

@@ -1,7 +1,7 @@
-/** What a program notices of the files in dist/joined, into which the build joins the modules of a node. */
+/** What the build leaves in dist/, and what a program notices of the library's bundles. */
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
@@ -16,26 +16,40 @@ async function run(program: string, ...argv: string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [...flags, ...argv], { cwd: root })).stdout;
 }
 
-/** The files of the package that importing this one loads at once. */
-async function loadedBy(path: string): Promise<string[]> {
-  const options = { absWorkingDir: root, platform: 'node', format: 'esm', packages: 'external' } as const;
+it('dist/ has no module that the entries of the package do not load', async () => {
+  const { bin, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  // Units, installed links and other programs start these by their paths.
+  const byPath = [
+    'helper/seedling-helper',
+    'cli/seedling-ctl',
+    'cli/write-caches',
+    'simulation/program/worker',
+  ];
   const { metafile } = await build({
-    ...options,
-    entryPoints: [path],
+    entryPoints: [
+      ...Object.values<string>(bin),
+      exports['.'].default,
+      exports['./simulation'].default,
+      ...byPath.map((path) => `dist/src/${path}.js`),
+      'dist/src/cli/bundled/main.cjs',
+    ],
+    absWorkingDir: root,
+    platform: 'node',
+    format: 'esm',
+    packages: 'external',
     bundle: true,
+    splitting: true,
+    outdir: 'unwritten',
+    outExtension: { '.js': '.mjs' },
+    entryNames: '[dir]/[name]-[hash]',
     write: false,
     metafile: true,
+    logLevel: 'error',
   });
-  const loaded = new Set([path]);
-  for (const file of loaded)
-    for (const { path, kind, external } of metafile.inputs[file]?.imports ?? [])
-      if (kind === 'import-statement' && !external) loaded.add(path);
-  return [...loaded];
-}
-
-it('the entry loads a few files, and the daemon none of the joined ones', async () => {
-  expect((await loadedBy('dist/src/daemon/index.js')).length).toBeLessThan(10);
-  expect((await loadedBy('dist/src/daemon/seedlingd.js')).join()).not.toContain('joined');
+  const modules = readdirSync(join(root, 'dist'), { recursive: true, withFileTypes: true })
+    .map(({ parentPath, name }) => relative(root, join(parentPath, name)))
+    .filter((path) => /\.c?js$/.test(path) && !path.startsWith('dist/inspector/'));
+  expect(modules.toSorted()).toEqual(Object.keys(metafile.inputs).toSorted());
 });
 
 it('a stack trace names the function, and its line in the sources', async () => {
