@@ -23,7 +23,7 @@ export async function measureIdle({ apps, mappings, idleSettleMs, idleMs }, log)
         kind: 'text',
         value: 'kia ora',
       }));
-      await node.ask('/grove/params/apply', { set, unset: [], force: true });
+      await node.ask('/grove/params/apply', { set, unset: [], accept: ['holding'] });
     }
     const [, withApps] = nodes;
     for (let number = 0; number < apps; number += 1)

@@ -21,7 +21,12 @@ export async function measureStarts({ changes, gapMs }, build) {
       params: [{ name: 'greeting' }],
       on_change: ['/bin/sh', '-c', 'echo "$NEW_VALUE $(date +%s%N)" >> "$0"', notes],
     });
-    await leader.ask('/grove/params/set', { name: 'greeting', kind: 'text', value: 'first', force: true });
+    await leader.ask('/grove/params/set', {
+      name: 'greeting',
+      kind: 'text',
+      value: 'first',
+      accept: ['holding'],
+    });
     await sleep(500);
     await member.ask('/grove/map', { app: 'web', app_param: 'greeting', grove_param: 'greeting' });
     const samples = [];

@@ -25,7 +25,7 @@ export class Kiosk {
     trust: ['apps', 'trust', `${this.key}.pub`],
     sign: ['apps', 'sign', this.definition, '--key', this.key],
     upload: ['apps', 'upload', this.definition],
-    set: ['set', 'app-kiosk', '--kind', 'app', '--file', this.definition, '--force'],
+    set: ['set', 'app-kiosk', '--kind', 'app', '--file', this.definition, '--accept=holding'],
   };
 
   constructor() {

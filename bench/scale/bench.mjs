@@ -19,7 +19,7 @@ let published = 0;
 async function publish(leader, place = { name: 'greeting' }) {
   published += 1;
   const value = `value-${published}`;
-  await leader.ask('/grove/params/set', { ...place, kind: 'text', value, force: true });
+  await leader.ask('/grove/params/set', { ...place, kind: 'text', value, accept: ['holding'] });
   await leader.settled(value);
 }
 
@@ -34,7 +34,7 @@ const joined = new Set();
 async function changeGroup(leader) {
   const step = joined.delete(leader) ? 'remove' : 'add';
   if (step === 'add') joined.add(leader);
-  await leader.ask(`/grove/groups/${step}`, { group: 'spare', members: ['clinic-10'], force: true });
+  await leader.ask(`/grove/groups/${step}`, { group: 'spare', members: ['clinic-10'], accept: ['holding'] });
   await leader.settled();
 }
 

@@ -107,7 +107,7 @@ async function serve(root, dataDir) {
     { kind: 'enrol', newcomers },
     { kind: 'settings', set: [...set, { name: 'greeting', kind: 'text', value: 'hello' }] },
   ])
-    valueIn(await founder.control.execute({ type: 'change', change, force: true }, actor));
+    valueIn(await founder.control.execute({ type: 'change', change, accept: ['holding'] }, actor));
   const { grove_id: groveId, current_seq: seq, payload_hash: hash } = founder.control.status();
   await founder.close();
 
@@ -139,7 +139,7 @@ async function serve(root, dataDir) {
     identity: operator.readLocalOperatorKey(dataDir),
   });
   process.on('message', async ({ name, round }) => {
-    const params = { kind: 'text', ...publishes[name](round, sign), force: true };
+    const params = { kind: 'text', ...publishes[name](round, sign), accept: ['holding'] };
     const before = process.cpuUsage();
     valueIn(await client.request('/grove/params/set', params));
     const { user, system } = process.cpuUsage(before);

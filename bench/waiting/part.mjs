@@ -67,9 +67,15 @@ async function measureBytes(build) {
   await leader.start(listening);
   const { ask, lineBytes } = await laptopOf(leader, machine(), rootOf(build));
   const [before, startMs] = [lineBytes(), performance.now()];
-  const ended = await ask('set', 'greeting', 'hi', '--force', '--wait', '--timeout', `${seconds}`).catch(
-    (error) => error,
-  );
+  const ended = await ask(
+    'set',
+    'greeting',
+    'hi',
+    '--accept=holding',
+    '--wait',
+    '--timeout',
+    `${seconds}`,
+  ).catch((error) => error);
   if (ended.code !== 4 || performance.now() - startMs < seconds * 1_000)
     throw new Error(`the wait did not last until its time-out: ${ended.message}`);
   return (lineBytes() - before) / 1e6;

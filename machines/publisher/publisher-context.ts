@@ -60,7 +60,8 @@ export function isBehind({ current, heardNewest }: PublisherContext): boolean {
 
 export function skipsHold(request: PublishRequest): boolean {
   if (request.isOverdue) return true;
-  return request.term === undefined ? accepts(request, 'holding') : request.term === 'at-once';
+  if (request.term !== undefined) return request.term === 'at-once';
+  return request.force || accepts(request, 'holding');
 }
 
 /** The queued change that the operator withdraws; undefined if its publish has started or finished. */

@@ -242,7 +242,7 @@ describe('a dialog', () => {
     await page.getByRole('button', { name: 'Cancel' }).click();
     await page.getByText('Cancelled: nothing was changed.').waitFor();
     // A forced change ends the wait: whatever still waited would be published with it.
-    await leader.ask('grove', 'param', 'set', '--force', 'dns-server', '10.20.0.53');
+    await leader.ask('grove', 'param', 'set', '--accept=holding', 'dns-server', '10.20.0.53');
     expect(await valuesOf(leader)).toEqual({ 'dns-server': '10.20.0.53' });
   });
 });

@@ -127,7 +127,9 @@ describe('the page of a grove whose leader changes', () => {
     };
     await page.getByRole('button', { name: 'Cancel' }).focus();
     await expect.poll(isTakenBack, { timeout: 90_000, interval: 2_000 }).toBe(true);
-    expect(await leader.ask('grove', 'param', 'set', 'greeting', 'here', '--force')).toHaveProperty('seq');
+    expect(await leader.ask('grove', 'param', 'set', 'greeting', 'here', '--accept=holding')).toHaveProperty(
+      'seq',
+    );
   });
 
   // w[verify view.recovery-key]

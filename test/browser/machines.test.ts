@@ -24,7 +24,7 @@ describe('the machines view', () => {
     for (let round = 0; round < 3; round += 1) {
       await node.ask('grove', 'init', '--label', `round-${round}`);
       await page.locator('[data-state="member.leading"].active').waitFor();
-      await node.ask('grove', 'leave', '--force');
+      await node.ask('grove', 'leave', '--accept=leader-leaves');
       await page.locator('[data-state="outside"].active').waitFor();
       const marks = await page.evaluate(() => window.marks.splice(0));
       expect(taken(marks)).toEqual(['found', 'payload.published', 'leave [else]', 'grove.departed']);

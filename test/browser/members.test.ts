@@ -12,7 +12,7 @@ describe('the members view', () => {
     browser,
   }) => {
     const { leader, close } = await growLargeGrove(place, 60);
-    await leader.ask('grove', 'invite', 'ab'.repeat(32), 'Żółw', '--force');
+    await leader.ask('grove', 'invite', 'ab'.repeat(32), 'Żółw', '--accept=holding');
     const page = await browser.open(leader, { view: 'members' });
     const labels = () => page.locator('.member-name').allTextContents();
     const sites = (first: number, count: number) =>

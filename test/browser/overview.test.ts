@@ -125,7 +125,7 @@ describe('a page without fresh data', () => {
       if (signal === 'SIGSTOP') node.process.kill('SIGCONT');
       else await place.start('clinic-1', { argv: ['--inspect', new URL(page.url()).host] });
       await silence.waitFor({ state: 'detached' });
-      await node.ask('grove', 'param', 'set', '--force', 'greeting', 'back');
+      await node.ask('grove', 'param', 'set', '--accept=holding', 'greeting', 'back');
       await page.locator('.top .number', { hasText: 'version 2' }).waitFor();
       browser.forget(/net::ERR_|WebSocket connection/);
     },

@@ -128,8 +128,8 @@ async function foundFleet(dataDir: string, sites: readonly PayloadSigner[]): Pro
   const set = recipes.map((recipe) => ({ ...recipe, on: 'sites' }));
   const change = { ...shared.change, set, groups: [{ name: 'sites', add, remove: [] }] };
   await execute(dataDir, [
-    { type: 'change', force: true, ...shared, change },
-    { type: 'change', force: true, ...siteSettings(add) },
+    { type: 'change', accept: ['holding'], ...shared, change },
+    { type: 'change', accept: ['holding'], ...siteSettings(add) },
   ]);
 }
 

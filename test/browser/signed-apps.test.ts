@@ -121,11 +121,11 @@ it('tells deploys, rollbacks and trials apart in the newest versions', async ({ 
   );
   await leader.ask('set', 'app-till', till, '--on', 'sites', '--try-on', 'site-1', '--message', 'New');
   await says('Trial started; till tried: New');
-  await leader.ask('trial', 'promote', '--force');
+  await leader.ask('trial', 'promote', '--accept=not-passed');
   await says('Trial promoted; till deployed: New');
-  await leader.ask('set', 'app-till', '', '--on', 'site-1', '--force');
+  await leader.ask('set', 'app-till', '', '--on', 'site-1', '--accept=holding');
   await says('till turned off');
-  await leader.ask('unset', 'app-till', '--on', 'site-1', '--force');
+  await leader.ask('unset', 'app-till', '--on', 'site-1', '--accept=holding');
   await says('till unset');
 });
 

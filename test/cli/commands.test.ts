@@ -82,7 +82,7 @@ describe('with --json', () => {
     expect(await json('grove', 'param', 'set', 'greeting', 'kia ora')).toMatchObject({ seq: 3 });
     expect(await json('grove', 'param', 'unset', 'greeting')).toMatchObject({ seq: 4 });
     expect(await json('grove', 'revoke', other, '--expect-seq', '4')).toEqual({ seq: 5, members_count: 1 });
-    expect(await json('grove', 'leave', '--force')).toEqual({});
+    expect(await json('grove', 'leave', '--accept=leader-leaves')).toEqual({});
     const { transport, fingerprint } = await node.addLeader();
     const execute = vi.spyOn(node.control, 'execute');
     const joined = await json(
@@ -143,7 +143,7 @@ describe('for a person', () => {
     expect(await text('keys', 'authorise', other, 'Ana')).toBe(`authorised Ana (${other.slice(0, 12)})\n`);
     expect(await text('keys', 'list')).toContain(`${other}  database  Ana`);
     expect(await text('keys', 'revoke', other)).toBe(`revoked ${other.slice(0, 12)}\n`);
-    expect(await text('grove', 'leave', '--force')).toBe('left the grove\n');
+    expect(await text('grove', 'leave', '--accept=leader-leaves')).toBe('left the grove\n');
   });
 
   it('members go by their labels, in commands and in the history', async () => {
@@ -227,7 +227,7 @@ describe('for a person', () => {
     expect((await run(['grove', 'init'])).stderr).toMatch(warning);
     expect((await run(['grove', 'invite', other, 'clinic-7'])).stderr).toMatch(warning);
     await json('grove', 'invite', 'clinic-7');
-    await text('grove', 'leave', '--force');
+    await text('grove', 'leave', '--accept=leader-leaves');
     const { transport, fingerprint } = await node.addLeader();
     expect((await run(['grove', 'join', transport.address, fingerprint, fingerprint])).stderr).toMatch(
       warning,

@@ -22,7 +22,7 @@ describe('grove param set', () => {
     };
     expect(await set('limit', '-h')).toMatchObject([0, '-h']);
     expect(await set('limit', '-5 °C', '--kind', 'text')).toMatchObject([0, '-5 °C']);
-    expect(await set('--kind', 'text', 'limit', '-x', '--force')).toMatchObject([0, '-x']);
+    expect(await set('--kind', 'text', 'limit', '-x', '--accept=holding')).toMatchObject([0, '-x']);
     expect(await set('limit', '--', '--json')).toMatchObject([0, '--json']);
     expect(await set('-h', 'limit')).toEqual([0, 'help']);
     expect(await set('limit', '--help')).toEqual([0, 'help']);

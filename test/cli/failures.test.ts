@@ -103,7 +103,7 @@ it("a terminal shows a program's repeated error once, and a pipe keeps the outpu
 // i[verify ctl.failures]
 it('a terminal shows the reason of a paused trial once', async () => {
   await shops[0].crash();
-  await run('set release 2 --try-on shop-1 --bake 1s --force');
+  await run('set release 2 --try-on shop-1 --bake 1s --accept untried');
   node.grove.advance(3_600_000);
   const [, reason = ''] = /is paused: shop-1 (.*)\./.exec(await run('trial', false)) ?? [];
   expect((await run('trial --wait')).split(reason)).toHaveLength(2);

@@ -492,7 +492,7 @@ it('a promotion must reach another member, also when the leader fails in other a
   await fail(node.own);
   for (const member of [await passTrial('good'), westport]) await member.stop();
   settle();
-  await run('grove trial promote --force');
+  await run('grove trial promote --accept not-passed');
   settle();
   expect(await run('grove trial --timeout 0')).toMatchObject(
     unfollowed('these members are not up to date: '),

@@ -45,7 +45,7 @@ describe('standbys', () => {
 describe('taking over', () => {
   // i[verify ctl.take-over]
   it('a takeover names the leader, asks for confirmation on a terminal, and changes nothing without a yes', async () => {
-    await run('grove', 'leave', '--force');
+    await run('grove', 'leave', '--accept=leader-leaves');
     const leader = await node.addLeader();
     await node.own.join(leader);
     await leader.change({ kind: 'standby', add: true, fp: node.own.fingerprint });

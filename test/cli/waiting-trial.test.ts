@@ -147,7 +147,7 @@ describe('the own value of an absent member', () => {
 
   it('passes only with --accept, and is named', async () => {
     await run(`invite ${'ab'.repeat(32)} picton`);
-    expect((await commit({}, `${job} --timeout 0.5 --force`, own('picton', 'a'))).exitCode).toBe(4);
+    expect((await commit({}, `${job} --timeout 0.5 --accept untried`, own('picton', 'a'))).exitCode).toBe(4);
     await westport.stop();
     settle();
     for (const label of ['picton', 'westport'])
@@ -201,7 +201,7 @@ it("a group's new member keeps only its followed values when the trial fails", a
     groups: { north: { members: ['picton'] } },
     members: { picton: { set: { port: '7', phone: '8' } } },
   };
-  expect((await commit({ motto: 'bad' }, `${job} --force`, levels)).stderr).toContain('was aborted');
+  expect((await commit({ motto: 'bad' }, `${job} --accept untried`, levels)).stderr).toContain('was aborted');
   expect(node.own.store.inForce()?.payload.values).toMatchObject([{ name: 'port', value: '7' }]);
 });
 

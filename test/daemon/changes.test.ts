@@ -232,7 +232,7 @@ describe('undo', () => {
     await leader.run('undo');
     expect((await leader.json('grove', 'trial')).trial.state).toBe('aborted');
     const { seq } = await leader.json('set', 'release', 'two', '--try-on', 'office');
-    await leader.run('grove', 'trial', 'promote', '--force');
+    await leader.run('grove', 'trial', 'promote', '--accept=not-passed');
     await leader.run('undo', String(seq));
     expect(await leader.json('params')).toEqual([]);
   });

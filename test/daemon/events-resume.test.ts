@@ -30,7 +30,7 @@ it('events --follow misses no event of a restart, although it had printed none',
   expect(printed).toBe('');
   await node.close();
   node = await start();
-  await run('grove', 'param', 'set', 'greeting', 'one', '--force');
+  await run('grove', 'param', 'set', 'greeting', 'one', '--accept=holding');
   await expect.poll(() => printed).toContain('"seq":2');
   expect(printed).not.toContain('"seq":1');
   interrupt.abort();

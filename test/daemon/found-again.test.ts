@@ -49,7 +49,13 @@ async function handedOverTwice() {
 // g[verify membership.leaders-left-out]
 it('found-again leaves out every member that has led since the version that it goes on from', async () => {
   const { office, founder, trusted } = await handedOverTwice();
-  const { left_out, invite } = await founder.json('grove', 'found-again', '--force', '--from', trusted);
+  const { left_out, invite } = await founder.json(
+    'grove',
+    'found-again',
+    '--accept=leader-heard',
+    '--from',
+    trusted,
+  );
   expect(left_out.map(({ label }: { label: string }) => label).sort()).toEqual(['clinic-2', 'office']);
   expect(await founder.json('grove', 'members')).toMatchObject([{ label: 'clinic-1' }]);
   expect(invite).toMatch(/^grove1:/);
@@ -59,7 +65,14 @@ it('found-again leaves out every member that has led since the version that it g
 // g[verify membership.leaders-left-out] g[verify secret.carried]
 it('found-again --keep-leader lists those leaders, and gives none of them a key', async () => {
   const { founder, trusted } = await handedOverTwice();
-  const founded = await founder.json('grove', 'found-again', '--force', '--keep-leader', '--from', trusted);
+  const founded = await founder.json(
+    'grove',
+    'found-again',
+    '--accept=leader-heard',
+    '--keep-leader',
+    '--from',
+    trusted,
+  );
   expect(founded).toMatchObject({ members_count: 3, left_out: [], members_back: [] });
   const secrets: { readers: string[] }[] = await founder.json('grove', 'params', '--all');
   expect(secrets.map(({ readers }) => readers)).toEqual(Array(3).fill([founder.fingerprint]));
@@ -71,7 +84,7 @@ it('found-again names a revoked member that an earlier version brings back', asy
   const trusted = await spread(office, founder);
   await office.run('grove', 'revoke', 'clinic-2');
   await spread(office, founder);
-  const printed = await founder.run('grove', 'found-again', '--force', '--from', trusted);
+  const printed = await founder.run('grove', 'found-again', '--accept=leader-heard', '--from', trusted);
   expect(printed).toContain('members again: clinic-2\n');
   expect(printed).toContain('before you set a secret: seedling-ctl revoke MEMBER');
 });
@@ -87,7 +100,7 @@ it('join --instead names a revoked member that the founder of the new grove stil
   await spread(office, first, second);
   await Promise.all([office, first, second].map((node) => node.close()));
   const founder = await operatedNode({ dataDir: off.dataDir });
-  const { invite, members_back } = await founder.json('grove', 'found-again', '--force');
+  const { invite, members_back } = await founder.json('grove', 'found-again', '--accept=leader-heard');
   expect(members_back).toEqual([]);
 
   const reading = await operatedNode({ dataDir: first.dataDir });
@@ -106,7 +119,7 @@ it('a secret that the founder could not read keeps its readers for the next valu
   await setSecret(office, 'db-password', 'one', '--for', 'clinic-2');
   await setSecret(office, 'root-key', 'one', '--for', 'office');
   await spread(office, founder, reader);
-  const printed = await founder.run('grove', 'found-again', '--force');
+  const printed = await founder.run('grove', 'found-again', '--accept=leader-heard');
   expect(printed.match(/param set db-password .*/g)).toEqual([expect.stringMatching(/--for clinic-2$/)]);
   expect(await founder.run('status')).toContain('cannot read db-password, root-key');
   await reader.run('grove', 'join', '--instead', /grove1:\S+/.exec(printed)?.[0] ?? '');

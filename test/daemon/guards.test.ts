@@ -43,8 +43,24 @@ it('a refusal lists the guards of the request and of the publisher, and each --a
   expect(payloadOf(leader).seq).toBe(seq);
   expect(await codesWith('stand-in', 'new-reader')).toBe('published');
 
+  expect(await run('leave', '--force')).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining('--accept CODE'),
+  });
+  expect(await leader.request('/grove/leave', { force: true })).toMatchObject({ ok: false });
   expect((await run('leave', '--accept', 'holding')).stderr).toContain('--accept leader-leaves');
   expect((await run('leave', '--accept', 'holding,leader-leaves')).exitCode).toBe(0);
+});
+
+// i[verify grove.take-over-guard]
+it('a standby does not take over from a leader that answers, also with --yes', async () => {
+  const [leader, spare] = (await groveOf('spare')) as [OperatedNode, OperatedNode];
+  await leader.run('standby', 'add', 'spare');
+  await expect.poll(() => payloadOf(spare).standby?.length).toBe(1);
+  await expect(spare.run('take-over', '--yes')).rejects.toThrow('--accept leader-heard');
+  expect(payloadOf(spare).leader_fp).toBe(leader.fingerprint);
+  await spare.run('take-over', '--accept', 'leader-heard');
+  expect(payloadOf(spare).leader_fp).toBe(spare.fingerprint);
 });
 
 it('joined guards have a line each, keep the places of their commands, and unite their lists', () => {
@@ -59,7 +75,6 @@ it('joined guards have a line each, keep the places of their commands, and unite
     code: 'requirements_invalid',
     details: { outdated: ['a', 'b'], needs_force: true, actions: [{ span: { from } }] },
   });
-  expect(unacceptedGuards({ force: true }, objections)).toBeNull();
 });
 
 it('the reference has a row for each guard', () => {

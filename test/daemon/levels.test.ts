@@ -137,7 +137,7 @@ it('each node has its own values after a rename, a replacement, a change of grou
     nodes.delete('office');
     wanted.delete('office');
     leader = nodes.get('clinic-1') ?? leader;
-    await leader.run('grove', 'take-over');
+    await leader.run('grove', 'take-over', '--accept=leader-heard');
   }, {});
   await step(
     () => leader.run('grove', 'param', 'set', 'ntp-server', 'later'),
@@ -204,7 +204,7 @@ it('the founder of a grove has its apps follow the version that it goes on from'
   await leader.run('grove', 'param', 'set', 'ntp-server', 'of-a-thief');
   await expect.poll(() => textOf(next)).toBe('of-a-thief own');
   await expect.poll(() => isSettled(next, leader) && next.control.apps.list()[0]?.state).toBe('idle');
-  await next.run('grove', 'found-again', '--force', '--from', String(seq));
+  await next.run('grove', 'found-again', '--accept=leader-heard', '--from', String(seq));
   await expect.poll(() => textOf(next)).toBe('trusted own');
 });
 
@@ -222,7 +222,7 @@ it('a restore, a hand-over and a grove that is founded again keep groups, own va
   await first.run('grove', 'standby', 'add', 'clinic-2');
   await expect.poll(() => seqOf(second)).toBe(seqOf(first));
   await first.close();
-  const { invite } = await second.json('grove', 'found-again', '--force');
+  const { invite } = await second.json('grove', 'found-again', '--accept=leader-heard');
   await restored.run('grove', 'join', invite, '--instead');
   await second.run('grove', 'group', 'add', 'north', 'office');
   await Promise.all([restored, second].map(installApp));

@@ -33,7 +33,7 @@ describe('a recovery key that `standby add` made', () => {
     expect(await office.run('backup', stick)).toContain('recovery key');
     await office.close();
     expect(await spare.run('take-over')).toMatch(/token create.*keys authorise.*backup FILE/s);
-    await spare.run('revoke', 'office', '--force');
+    await spare.run('revoke', 'office', '--accept=holding,last-hub');
     const leader = await restarted(spare);
     expect(codesOf(leader)).toContain(problem);
 

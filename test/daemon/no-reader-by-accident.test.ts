@@ -53,7 +53,7 @@ class Operator {
     const plain = (...words: string[]) => ({ words: ['grove', ...words] });
     const admitting = (...words: string[]) => ({ ...plain(...words), admits: true });
     const maybeForced = (...words: string[]) =>
-      random.chance(0.2) ? admitting(...words, '--force') : plain(...words);
+      random.chance(0.2) ? admitting(...words, '--accept=new-reader') : plain(...words);
     const onGroup = (...flags: string[]) => {
       const { name, members } = this.#pick(this.#held.groups ?? [{ name: 'none', members: [] }]);
       return this.#set(members, '--on', name, ...flags);
@@ -62,8 +62,8 @@ class Operator {
     return [
       onGroup,
       onGroup,
-      () => onGroup('--try-on', member(), '--force'),
-      () => plain('trial', 'promote', '--force'),
+      () => onGroup('--try-on', member(), '--accept=untried'),
+      () => plain('trial', 'promote', '--accept=not-passed'),
       () => plain('trial', 'abort'),
       () => forOne('--on'),
       () => forOne('--for'),
@@ -282,12 +282,12 @@ it('the readers that a trial names get its value by a wave, and not the value of
   const app = { app: 'vpn', params: [{ name: 'key', kind: 'password' }], follow: { key: 'vpn-key' } };
   const added = await ctl(['--data-dir', two.dataDir, 'apps', 'apply', '-'], { stdin: JSON.stringify(app) });
   expect(added.exitCode, added.stderr).toBe(0);
-  await office.run('set', 'vpn-key', 'tried', '--for-all', '--try-on', 'one', '--force');
+  await office.run('set', 'vpn-key', 'tried', '--for-all', '--try-on', 'one', '--accept=untried');
   expect((await apply(fileWith({ for: ['two'] }))).stderr).toContain('two could then read vpn-key');
   expect(openedBy(two, office)).toEqual([]);
   // A wave takes a member once the leader has heard of its app.
   await expect.poll(() => office.run('grove', 'trial', 'widen', 'two')).not.toContain('nothing published');
   expect(openedBy(two, office)).toEqual(['tried']);
-  await office.run('grove', 'trial', 'promote', '--force');
+  await office.run('grove', 'trial', 'promote', '--accept=not-passed');
   expect(openedBy(two, office)).toEqual(['tried']);
 });

@@ -49,7 +49,7 @@ it('a revoked leader that takes the grove back is a problem on every node that h
   await expectToFollow(next, site, office);
   const { seq } = payloadOf(next);
 
-  await office.run('grove', 'take-over', '--although-removed');
+  await office.run('grove', 'take-over', '--accept=leader-heard', '--although-removed');
   await expectToFollow(office, next, site);
   const again = await restarted(site);
   for (const node of [next, again]) {
@@ -58,7 +58,7 @@ it('a revoked leader that takes the grove back is a problem on every node that h
     expect(node.control.rollout().members.find(({ is_self }) => is_self)?.state).toBe('failing');
   }
 
-  await next.run('grove', 'take-over', '--recovery-key', key, '--from', String(seq));
+  await next.run('grove', 'take-over', '--accept=leader-heard', '--recovery-key', key, '--from', String(seq));
   await expectToFollow(next, again);
   for (const node of [next, again]) expect(codesOf(node).join()).not.toContain('removed-key');
 });
@@ -72,7 +72,7 @@ it('a recovery on a revoked member is a problem until a second one confirms it',
   await office.run('grove', 'revoke', 'site');
   await expectToFollow(office, site);
   for (const isProblem of [true, false]) {
-    await site.run('grove', 'take-over', '--recovery-key', key);
+    await site.run('grove', 'take-over', '--accept=leader-heard', '--recovery-key', key);
     await expectToFollow(site, office);
     for (const node of [office, site]) expect(codesOf(node).includes('removed-key-leads')).toBe(isProblem);
   }

@@ -34,7 +34,7 @@ async function groveWithLevelSecrets(): Promise<{ readonly nodes: Three; readonl
 // g[verify secret.former-roles]
 it('revoking a former leader names the secrets of groups and members that it could read', async () => {
   const [, next] = (await groveWithLevelSecrets()).nodes;
-  await next.run('grove', 'take-over');
+  await next.run('grove', 'take-over', '--accept=leader-heard');
   expect(await exposed(next)).toEqual([]);
   const advice = 'office was revoked and could read group-key on north, own-key on clinic-2';
   expect(await next.run('grove', 'revoke', 'office')).toContain(advice);
@@ -62,7 +62,7 @@ it('after a recovery the advice covers a secret that the stolen leader had unset
   await stolen.run('grove', 'param', 'unset', 'own-key', '--on', 'clinic-2');
   const last = await stolen.json('grove', 'param', 'unset', 'group-key', '--on', 'north');
   await expect.poll(() => next.control.status()).toMatchObject({ current_seq: last.seq });
-  await next.run('grove', 'take-over', '--recovery-key', key, '--from', String(seq));
+  await next.run('grove', 'take-over', '--accept=leader-heard', '--recovery-key', key, '--from', String(seq));
   expect(await next.run('grove', 'revoke', 'office')).toContain(
     'office was revoked and could read group-key on north, own-key on clinic-2',
   );
@@ -102,7 +102,7 @@ it('a first value for every member of a secret of groups or members is refused, 
   };
   expect(await apply({ set })).toContain(warning);
 
-  expect(await leader.attempt('set', 'group-key', 'two', '--force')).toMatchObject({
+  expect(await leader.attempt('set', 'group-key', 'two', '--accept=new-reader')).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining(warning),
   });
@@ -130,7 +130,7 @@ it('neither a revert, an undo nor an old file puts a member back into a group wi
     expect(await leader.run('grove', ...words, '--dry-run')).toEqual(named);
     expect(await leader.attempt('grove', ...words)).toMatchObject({ exitCode: 1, stderr: named });
   }
-  expect(await leader.run('grove', 'apply', file, '--force')).toContain(
+  expect(await leader.run('grove', 'apply', file, '--accept=new-reader')).toContain(
     'clinic-2 can now read group-key on north',
   );
 });

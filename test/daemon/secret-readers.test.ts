@@ -66,7 +66,7 @@ it('advice on secrets comes with the end of a standby, a revocation and a hand-o
   expect(await leader.run('grove', 'hand-over', 'clinic-1')).toContain('--file FILE --for clinic-1\n');
   await expect.poll(() => advice(next, 'secrets-exposed')).toEqual([expect.stringContaining(exposed)]);
   // The removed member still knows a value that only got other readers.
-  await setToken(next, 'one', '--for', 'clinic-1', '--force');
+  await setToken(next, 'one', '--for', 'clinic-1', '--accept=unheard-members');
   expect(await advice(next, 'secrets-exposed')).toEqual([expect.stringContaining(exposed)]);
   await setToken(next, 'two');
   expect(await advice(next, 'secrets-exposed')).toEqual([]);
@@ -78,7 +78,10 @@ it('the command that a takeover prints drops the former leader from the readers'
   await setFirstToken(leader);
   const { seq } = await leader.json('grove', 'standby', 'add', 'clinic-1');
   await expect.poll(() => next.control.status()).toMatchObject({ current_seq: seq });
-  const printed = /seedling-ctl (grove param set .*)\n/.exec(await next.run('grove', 'take-over'))?.[1] ?? '';
+  const printed =
+    /seedling-ctl (grove param set .*)\n/.exec(
+      await next.run('grove', 'take-over', '--accept=leader-heard'),
+    )?.[1] ?? '';
   const file = join(temporaryDirectory(), 'token');
   writeFileSync(file, 'two');
   const words = printed.split(' ').map((word) => (word === 'FILE' ? file : word));
@@ -91,7 +94,7 @@ it('found-again --keep-leader lists the lost leader, and gives it no key', async
   await setToken(leader, 'one');
   const readers = async () => (await next.json('grove', 'params'))[0]?.readers;
   await expect.poll(readers).toContain(next.fingerprint);
-  const founded = await next.json('grove', 'found-again', '--keep-leader', '--force');
+  const founded = await next.json('grove', 'found-again', '--keep-leader', '--accept=leader-heard');
   expect(founded).toMatchObject({ members_count: 2, left_out: [], secrets_to_set: [] });
   expect(await readers()).toEqual([next.fingerprint]);
 });
@@ -103,7 +106,7 @@ it('found-again advises a new value for each secret that the lost leader could r
   await setToken(leader, 'one');
   const secrets = async () => JSON.stringify(await next.json('grove', 'params'));
   await expect.poll(secrets).toContain(next.fingerprint);
-  const printed = await next.run('grove', 'found-again', '--force');
+  const printed = await next.run('grove', 'found-again', '--accept=leader-heard');
   expect(printed).toMatch(
     /the lost leader could read .*\n {2}seedling-ctl grove param set db-token --kind password/,
   );
@@ -116,7 +119,7 @@ it('found-again names the trial that it ends, and shows a secret that it could n
   await leader.run('grove', 'param', 'set', 'own-key', 'one', '--kind', 'password', '--on', 'office');
   await leader.run('grove', 'param', 'set', 'release', '2', '--try-on', 'clinic-1');
   await expectToFollow(leader, next);
-  expect(await next.run('grove', 'found-again', '--force', '--keep-leader')).toMatch(
+  expect(await next.run('grove', 'found-again', '--accept=leader-heard', '--keep-leader')).toMatch(
     /the trial has ended, .*: release\n/,
   );
   expect(await next.run('grove', 'params', '--all')).toContain('secret that no member can read');

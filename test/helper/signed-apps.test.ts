@@ -169,7 +169,7 @@ async function start({ hasHelper = true, dataDir = withDatabase(temporaryDirecto
         path('settings.json'),
         JSON.stringify({ set: { 'app-web': { kind: 'app', value }, ...values } }),
       );
-      return run('apply', path('settings.json'), '--force', ...flags);
+      return run('apply', path('settings.json'), '--accept=holding', ...flags);
     },
   };
 }
@@ -187,7 +187,7 @@ describe.each([
     await assign(other.sign(textOf(web('two', { migrate: shell('touch newer') }))));
     await followed();
     trust(key);
-    await run('undo', '--force');
+    await run('undo', '--accept=holding');
     await followed();
     expect(runs()).toEqual(['two 0', 'one 0']);
   });
@@ -228,7 +228,7 @@ describe.each([
     const publish = async (text: string) => {
       writeFileSync(path('site/a/page'), text);
       await run('apps', 'sign', path('web.yaml'), '--key', key.file);
-      await run('apply', path('params.yaml'), '--force');
+      await run('apply', path('params.yaml'), '--accept=holding');
     };
     await publish('good');
     await followed();
@@ -333,7 +333,7 @@ describe('a signed app', () => {
     await run('apps', 'resume', 'web');
     await followed();
     expect(runs()).toEqual(['one 1', 'three 2']);
-    await run('leave', '--force');
+    await run('leave', '--accept=leader-leaves');
     expect(row()).not.toBeNull();
     await run('apps', 'remove', 'web');
   });
@@ -353,7 +353,7 @@ describe('a signed app', () => {
     await soon(row).toBeNull();
     await assign(signed('two', own));
     await followed();
-    await run('unset', 'app-web', '--force');
+    await run('unset', 'app-web', '--accept=holding');
     await soon(row).toBeNull();
     expect([...runs(), read('web.conf').trim()]).toEqual(
       ['one', 'one', 'one', 'two', 'two'].map((word) => `${word} ${secret}`),
@@ -383,7 +383,7 @@ describe('a signed app', () => {
     await followed();
     for (const [step, kept] of [
       [['abort'], first],
-      [['promote', '--force'], commented],
+      [['promote', '--accept=not-passed'], commented],
     ] as const) {
       await assign(commented, {}, '--try-on', node.fingerprint);
       await soon(() => run('trial', '--json')).toContain('"baking"');
@@ -520,7 +520,7 @@ describe('a signed app', () => {
     await soon(runs).toContain('one 1');
     await followed();
     const before = runs();
-    for (const step of [['abort'], ['promote', '--force']]) {
+    for (const step of [['abort'], ['promote', '--accept=not-passed']]) {
       await assign(signed('one'), {}, '--try-on', node.fingerprint);
       await soon(() => store.apps.assignments?.of('web')?.is).toBe('equal');
       expect(existsSync(join(place.apps, 'web.json'))).toBe(true);

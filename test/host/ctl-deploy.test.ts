@@ -236,7 +236,7 @@ it('warns when a params file takes back a release or ends an app, but not when t
   const set = { 'app-shop': { kind: 'app', file: 'shop.yaml' } };
   const warningsOf = async (file: object, ...flags: string[]) => {
     write('settings.json', JSON.stringify(file));
-    return (await ask('apply', at('settings.json'), '--prune', '--force', ...flags)).warnings;
+    return (await ask('apply', at('settings.json'), '--prune', '--accept=holding', ...flags)).warnings;
   };
   await fallBehind();
   write('conf', 'one');

@@ -130,7 +130,7 @@ it('keeps the mark over two rollbacks and other changes, until another release c
 });
 
 it('reaches a hotfix that is newer than the release which waited on staging', async () => {
-  await deploy(3, 'office --force');
+  await deploy(3, 'office --accept failed-value');
   await rollBack((await skipTo(2, 3))[0]);
   expect(running).toBe(2);
 });

@@ -205,7 +205,7 @@ describe('a token', () => {
   // g[verify enrolment.end]
   it('of a grove that the leader left is refused in the leader’s next grove', async () => {
     const { decoded } = await createToken();
-    await done('/grove/leave', { force: true });
+    await done('/grove/leave', { accept: ['leader-leaves'] });
     expect((await ask(decoded)).ok).toBe(false);
   });
 
@@ -242,7 +242,7 @@ describe('a token', () => {
         ok: false,
         reason: { code: 'invalid_request' },
       });
-    await done('/grove/leave', { force: true });
+    await done('/grove/leave', { accept: ['leader-leaves'] });
     const leader = await node.addLeader();
     await node.own.join(leader);
     expect(await client.request('/grove/token/create')).toMatchObject({

@@ -121,17 +121,17 @@ describe('/grove', () => {
     });
     expect(await done('/grove/revoke', { fingerprint: other })).toEqual({ seq: 6, members_count: 1 });
     expect(await refused('/grove/leave')).toMatchObject({ code: 'requirements_invalid' });
-    expect(await done('/grove/leave', { force: true })).toEqual({});
+    expect(await done('/grove/leave', { accept: ['leader-leaves'] })).toEqual({});
     expect(await done('/grove/status')).toMatchObject({ is_member: false });
   });
 
   // i[verify grove.methods]
   it('hands the options of a change over', async () => {
     await done('/grove/init', { label: 'clinic-1' });
-    const change = { name: 'greeting', kind: 'text', value: 'kia ora', expect_seq: 1, force: true };
+    const change = { name: 'greeting', kind: 'text', value: 'kia ora', expect_seq: 1, accept: ['holding'] };
     const execute = vi.spyOn(node.control, 'execute');
     await done('/grove/params/set', change);
-    expect(execute.mock.lastCall?.[0]).toMatchObject({ force: true });
+    expect(execute.mock.lastCall?.[0]).toMatchObject({ accept: ['holding'] });
     expect(await refused('/grove/params/set', change)).toMatchObject({
       code: 'requirements_invalid',
       details: { current_seq: 2 },

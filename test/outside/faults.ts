@@ -74,7 +74,7 @@ const faultTable = {
       const standby =
         chance.of(grove.nodes.filter((node) => node !== leader && node.hasStandby(node))) ?? member;
       standby.record({ kind: 'fault', what: 'take over' });
-      if ((await standby.ask('/grove/take-over', {})) === null) return;
+      if ((await standby.ask('/grove/take-over', { accept: ['leader-heard'] })) === null) return;
       const next = chance.of(grove.membersOf(standby));
       if (next !== undefined) await standby.ask('/grove/standby/add', { member: next.fingerprint });
     }),
@@ -82,12 +82,12 @@ const faultTable = {
     const leaders = faults.grove.leaders();
     const node = chance.of([...faults.haveLed].filter((former) => !leaders.includes(former)));
     node?.record({ kind: 'fault', what: 'take the grove back' });
-    await node?.ask('/grove/take-over', node.lists(node) ? {} : { although_removed: true });
+    await node?.ask('/grove/take-over', { accept: ['leader-heard'], although_removed: !node.lists(node) });
   },
   recover: (faults, chance) =>
     faults.depose(chance, (_leader, member) => {
       member.record({ kind: 'fault', what: 'recover' });
-      return member.ctl('take-over', '--recovery-key', faults.grove.recoveryKey);
+      return member.ctl('take-over', '--recovery-key', faults.grove.recoveryKey, '--accept=leader-heard');
     }),
   backup: (faults, chance) =>
     faults.harm(faults.victim(chance), 'backup', (node) => node.ctl('backup', node.backup)),

@@ -37,7 +37,12 @@ describe('a hostile value', () => {
       params: [{ name: 'greeting', kind: 'multiline' }, motto],
       render: [{ target: rendered, template: '{{{greeting}}}' }],
     });
-    await request(watch, '/grove/params/set', { name: 'hail', kind: 'text', value: 'first', force: true });
+    await request(watch, '/grove/params/set', {
+      name: 'hail',
+      kind: 'text',
+      value: 'first',
+      accept: ['holding'],
+    });
     await request(watch, '/grove/map', { app: 'web', app_param: 'greeting', grove_param: 'hail' });
     await settled(watch, 'web');
     for (const [kind, value] of values) {
@@ -73,7 +78,7 @@ describe('a hostile value', () => {
 
 describe('a command that does not behave', () => {
   beforeAll(async () => {
-    const call = { name: 'call', kind: 'text', value: 'first', force: true };
+    const call = { name: 'call', kind: 'text', value: 'first', accept: ['holding'] };
     await request(node.watch, '/grove/params/set', call);
   });
   const shell = (script: string, timeout_ms = 400) => ({ command: ['/bin/sh', '-c', script], timeout_ms });

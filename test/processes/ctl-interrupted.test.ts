@@ -29,6 +29,6 @@ it.each([
   command.process.kill('SIGINT');
   const ended = await within(command.exited, 'its end').finally(() => leader.process.kill('SIGCONT'));
   expect([ended.code, command.stderr.at(-1)]).toEqual([code, lastLine]);
-  await leader.ask('grove', 'param', 'set', 'motto', 'aroha', '--force');
+  await leader.ask('grove', 'param', 'set', 'motto', 'aroha', '--accept=holding');
   expect(await leader.ask('grove', 'params')).toMatchObject([{ name: 'motto' }]);
 });

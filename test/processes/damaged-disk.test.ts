@@ -36,7 +36,11 @@ describe('a leader whose disk damaged the newest payload', () => {
 
     const refused = await a.ctl('grove', 'param', 'set', 'window', 'shut');
     expect([refused.exitCode, refused.stderr]).toEqual([1, expect.stringContaining('lost version 2')]);
-    expect(await a.ask('grove', 'param', 'set', 'window', 'shut', '--force')).toMatchObject({ seq: 3 });
+    expect(
+      await a.ask('grove', 'param', 'set', 'window', 'shut', '--accept=holding,lost-version'),
+    ).toMatchObject({
+      seq: 3,
+    });
     await a.stop();
   });
 

@@ -135,7 +135,7 @@ it('a node ends when its token is mistyped, and has a problem when it is withdra
 
   // g[verify enrolment.leader-only]
   const former = await createToken(restarted);
-  await restarted.ask('grove', 'leave', '--force');
+  await restarted.ask('grove', 'leave', '--accept=leader-leaves');
   await restarted.ask('grove', 'init', '--label', 'office');
   expect(await restarted.ask('grove', 'token', 'list')).toContainEqual(
     expect.objectContaining({ id: former.id, state: 'withdrawn', withdrawn_because: 'not-leading' }),

@@ -217,7 +217,7 @@ describe('in the grove of that page', () => {
 
   // i[verify ctl.levels]
   it('a grove that is founded again names the level of each secret to set anew', async () => {
-    const { stdout } = await (clinics[1] as Daemon).ctl('grove', 'found-again', '--force');
+    const { stdout } = await (clinics[1] as Daemon).ctl('grove', 'found-again', '--accept=leader-heard');
     expect(stdout).toContain('set tls-key --kind password --file FILE --on clinic-3\n');
   });
 });

@@ -84,7 +84,7 @@ describe('a grove whose leader is lost', () => {
     // Without other members, the old leader publishes once more before it learns of its successor.
     await Promise.all([b.stop(), c.stop()]);
     const old = await place.start('a', { listen: a.listening });
-    await old.ask('grove', 'param', 'set', 'motd', 'mine', '--force');
+    await old.ask('grove', 'param', 'set', 'motd', 'mine', '--accept=holding');
     const own = await old.follow();
     await place.start('b', { listen: b.listening });
     const follows = await own.event(({ type }) => type === 'grove.leader-replaced', 'the new leader');
@@ -98,7 +98,14 @@ describe('a grove whose leader is lost', () => {
         changes: [expect.objectContaining({ new_value: 'mine' })],
       }),
     );
-    const refused = await old.ctl('grove', 'param', 'set', 'motd', 'mine again', '--force');
+    const refused = await old.ctl(
+      'grove',
+      'param',
+      'set',
+      'motd',
+      'mine again',
+      '--accept=holding,told-removed',
+    );
     expect(refused.stderr).toContain('not the leader');
   });
 
@@ -185,7 +192,7 @@ describe('a grove whose leader is lost', () => {
     await Promise.all([first.stop(), b.stop()]);
 
     const restored = await place.start('backup', { listen: a.listening });
-    await restored.ask('grove', 'recovery-key', 'create', `${place.path}/two`, '--force');
+    await restored.ask('grove', 'recovery-key', 'create', `${place.path}/two`, '--accept=holding');
     const { invite } = (await restored.ask('grove', 'invite', 'b')) as { invite: string };
     const again = await place.start('b', { listen: b.listening });
     const watch = await again.follow('');

@@ -224,8 +224,8 @@ describe('a stolen leader is ended', () => {
   /** Whatever these commands answer, the members stay with clinic-7. */
   async function expectPowerless(): Promise<void> {
     for (const thief of [office, accomplice]) {
-      await thief.ctl('grove', 'param', 'set', 'greeting', 'stolen again', '--force');
-      await thief.ctl('grove', 'take-over', '--although-removed', '--force');
+      await thief.ctl('grove', 'param', 'set', 'greeting', 'stolen again', '--accept=holding,told-removed');
+      await thief.ctl('grove', 'take-over', '--although-removed', '--accept=leader-heard');
       const { invite } = (await seven.ask('grove', 'invite', 'clinic-8')) as { invite: string };
       expect((await thief.ctl('grove', 'join', '--instead', invite)).exitCode).toBe(1);
     }

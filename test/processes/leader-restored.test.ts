@@ -22,7 +22,9 @@ describe('a leader restored from an old backup', () => {
   // In a short run, `actors/recovery.test.ts` shows this.
   longRun.it('publishes without reports of members when it is forced', async () => {
     const a = await place.start('a');
-    expect(await a.ask('grove', 'param', 'set', 'greeting', 'forced', '--force')).toMatchObject({ seq: 3 });
+    expect(await a.ask('grove', 'param', 'set', 'greeting', 'forced', '--accept=holding')).toMatchObject({
+      seq: 3,
+    });
     expect(await codes((await a.follow()).client)).not.toContain('holding');
     await a.stop();
   });

@@ -194,7 +194,7 @@ describe('a real Prometheus', () => {
     await expect.poll(() => firing(address)).toContainEqual(['GroveNoLinks', page.host]);
     expect(await firing(address)).not.toContainEqual(['GroveTrialPaused', page.host]);
     await leader.ask('grove', 'invite', '7e'.repeat(32), 'tester');
-    await leader.ask('grove', 'param', 'set', 'release', '1.6', '--try-on', 'tester', '--force');
+    await leader.ask('grove', 'param', 'set', 'release', '1.6', '--try-on', 'tester', '--accept=untried');
     await leader.ask('grove', 'revoke', 'tester');
     await expect.poll(() => firing(address)).toContainEqual(['GroveTrialPaused', page.host]);
     expect(mailed()).toMatch(/^Trial \d+ is paused/);
@@ -206,7 +206,7 @@ describe('a real Prometheus', () => {
     const next = await place.start('picton');
     const { invite } = (await leader.ask('invite', next.fingerprint, 'picton')) as { invite: string };
     await next.ask('join', invite);
-    await leader.ask('hand-over', 'picton', '--force');
+    await leader.ask('hand-over', 'picton', '--accept=holding,never-linked');
     await expect.poll(async () => (await firing(address)).join()).toContain('GroveNoLeaderWatched');
     expect(mailed()).toMatch(/^This script watches no leader.*\n$/);
     await leader.stop();

@@ -59,7 +59,7 @@ it('a grove with a released member agrees on its leader after each removal and t
   await founder.ask('grove', 'invite', 'ab'.repeat(32), 'unborn');
   expect((await run(founder, 'standby', 'add', 'unborn')).stderr).toContain('has never had a link');
   expect((await run(founder, 'hand-over', 'unborn')).stderr).toContain('has never had a link');
-  await founder.ask('grove', 'standby', 'add', 'unborn', '--force');
+  await founder.ask('grove', 'standby', 'add', 'unborn', '--accept=holding,never-linked');
   await founder.ask('grove', 'standby', 'add', standby.fingerprint);
   await founder.ask('grove', 'revoke', 'unborn');
   await founder.ask('grove', 'recovery-key', 'create', key);
@@ -71,7 +71,7 @@ it('a grove with a released member agrees on its leader after each removal and t
   expect(stdout).toMatch(/can still take the grove as a former leader.*--recovery-key/);
   expect(await codesOf(standby)).toContain('removed-key-can-lead');
   await untilSo<Status>(founder, '/grove/status', ({ state }) => state === 'revoked');
-  expect((await run(founder, 'take-over', '--force')).stderr).toContain('--although-removed');
+  expect((await run(founder, 'take-over', '--accept=leader-heard')).stderr).toContain('--although-removed');
 
   await founder.ask('grove', 'take-over', '--although-removed');
   await agreeOn(founder, standby, old);

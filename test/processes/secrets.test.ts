@@ -95,7 +95,9 @@ describe('a secret of the grove', () => {
       ),
     )) as [Daemon, Daemon, Daemon];
 
-    expect(await setSecret(first, 'smtp-password', 'hunter2-for-all\n', '--force')).toMatchObject({
+    expect(
+      await setSecret(first, 'smtp-password', 'hunter2-for-all\n', '--accept=holding,unheard-members'),
+    ).toMatchObject({
       exitCode: 0,
     });
     const mailer = await createMailer(second, 'smtp-password');

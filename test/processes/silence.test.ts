@@ -198,7 +198,7 @@ it.concurrent('events --follow prints every event once, over a stop and a crash 
   let node = await place.start('node');
   await node.ask('grove', 'init', '--label', 'office');
   const reader = await followEvents(node, { expect, onTestFinished });
-  const publish = (value: string) => node.ask('grove', 'param', 'set', 'greeting', value, '--force');
+  const publish = (value: string) => node.ask('grove', 'param', 'set', 'greeting', value, '--accept=holding');
   await node.stop();
   node = await place.start('node');
   await publish('one');

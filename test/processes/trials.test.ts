@@ -123,7 +123,7 @@ it('a broken release is aborted, a good secret is promoted, and after a takeover
   });
   expect(valuesIn(atSpare, 'release')).toEqual(['1.5']);
 
-  const { seq } = (await spare.ask('grove', 'trial', 'promote', '--force')) as { seq: number };
+  const { seq } = (await spare.ask('grove', 'trial', 'promote', '--accept=not-passed')) as { seq: number };
   expect(await spare.ask('grove', 'trial', 'promote')).toMatchObject({ seq, changes: [] });
   expect((await spare.ctl('grove', 'trial', 'abort')).stderr).toContain(`was promoted in version ${seq}`);
   await expect.poll(() => valuesIn(atSpare, 'release'), patiently).toEqual(['1.5', '1.6']);

@@ -44,7 +44,7 @@ it('ciphertext, a placeholder and a pointer replace no password, and the refusal
     [pointer, 'git lfs pull'],
   ] as const) {
     const refused = { exitCode: 1, stderr: expect.stringContaining(remedy) };
-    expect(await apply(`DB_PASSWORD='${value}'`, '--force')).toMatchObject(refused);
+    expect(await apply(`DB_PASSWORD='${value}'`, '--accept=stand-in')).toMatchObject(refused);
     expect(await leader.attempt('set', 'db-password', value)).toMatchObject(refused);
   }
   for (const file of [`DB_HOST=${sealed}`, `host: ${sealed}\nsops:\n  version: 3`, pointer])

@@ -122,20 +122,22 @@ it("a publish key gives no member a group's secret, also not through the history
   await leader.run('group', 'add', 'web', 'one');
   const { seq } = await setKey('first');
   const job = await keyOn(leader, 'publish');
-  const revert = () => job.run('revert', String(seq), 'key', '--force');
+  const revert = () => job.run('revert', String(seq), 'key', '--accept=new-reader');
   await setKey('second');
   await leader.run('group', 'add', 'web', 'two');
   expect(await revert()).toMatchObject({ exitCode: 0 });
 
   const file = 'groups: {web: {members: [one, two, three]}}';
-  expect(await job.apply(file, '--force')).toMatchObject(ended(1, 'three could then read key on web'));
+  expect(await job.apply(file, '--accept=new-reader')).toMatchObject(
+    ended(1, 'three could then read key on web'),
+  );
   await leader.run('unset', 'key', '--on', 'web');
   expect(await job.apply(file, ...trying)).toMatchObject(ended(1, 'has the secret key on web'));
   const harmless = 'groups: {web: {members: [office, one]}, other: {members: [three]}}';
   expect(await job.apply(harmless, ...trying)).toMatchObject({ exitCode: 0 });
   for (let count = 0; count < 60; count += 1) await leader.run('set', 'count', String(count));
   const again = harmless.replace('one', 'one, three');
-  expect(await job.apply(again, '--force')).toMatchObject(ended(1, 'has the secret key on web'));
+  expect(await job.apply(again, '--accept=new-reader')).toMatchObject(ended(1, 'has the secret key on web'));
 });
 
 // i[verify settings.groups-need-admin]

@@ -43,7 +43,7 @@ it('leaves out sites that have not joined, unless their label may be meant for a
     file(misspelt, all, 'picton'),
     file('nelson', all, 'pitcon'),
   ])
-    expect(await apply(text, ...leavingOut, '--force')).toMatchObject(
+    expect(await apply(text, ...leavingOut, '--accept=holding')).toMatchObject(
       ended(1, 'would take values or groups from picton'),
     );
   for (const meant of [file('nelson, napier', all), file('nelson, gore', all, 'picton')])

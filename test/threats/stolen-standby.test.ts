@@ -28,7 +28,7 @@ async function groveWithStandby() {
 it('before its revocation a stolen standby leads, cannot make a recovery key, and loses the grove by a recovery', async () => {
   const { office, thief, off, added } = await groveWithStandby();
   expect(added).toMatch(/standby can now read vpn-key on office.*recovery-key create FILE/s);
-  await thief.run('grove', 'take-over', '--although-removed');
+  await thief.run('grove', 'take-over', '--accept=leader-heard', '--although-removed');
   expect((await thief.attempt('grove', 'recovery-key', 'create', join(thief.dataDir, 'own'))).exitCode).toBe(
     1,
   );
@@ -39,10 +39,10 @@ it('before its revocation a stolen standby leads, cannot make a recovery key, an
   const key = join(off.dataDir, 'stick');
   await office.run('grove', 'recovery-key', 'create', key);
   expect(readdirSync(office.dataDir).join()).not.toContain('recovery');
-  await office.run('grove', 'take-over', '--recovery-key', key);
+  await office.run('grove', 'take-over', '--accept=leader-heard', '--recovery-key', key);
   expect(codesOf(office)).toContain('removed-key-leads');
   await office.run('grove', 'revoke', 'standby', '--recovery-key', key);
-  await thief.attempt('grove', 'take-over', '--although-removed');
+  await thief.attempt('grove', 'take-over', '--accept=leader-heard', '--although-removed');
   const back = await restarted(off);
   await expectToFollow(office, back);
   for (const node of [office, back]) expect(codesOf(node).join()).not.toMatch(/removed-key|recovery-key/);
@@ -57,7 +57,7 @@ it('after its revocation a stolen standby leads the member that was off only unt
 
   const [stolen, back] = [await restarted(thief), await restarted(off)];
   await stolen.run('grove', 'peers', 'add', 'off', back.listening[0] ?? '');
-  await stolen.run('grove', 'take-over', '--although-removed');
+  await stolen.run('grove', 'take-over', '--accept=leader-heard', '--although-removed');
   expect(
     (await stolen.attempt('grove', 'recovery-key', 'create', join(stolen.dataDir, 'own'))).exitCode,
   ).toBe(1);

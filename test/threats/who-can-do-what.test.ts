@@ -322,7 +322,9 @@ describe("a standby's key", () => {
     expect(await isTaken(insider, again(50))).toBe(true);
 
     await grove.spread(['reader'], 'member');
-    await grove.named('reader').ask('grove', 'take-over', '--recovery-key', grove.recoveryKey, '--force');
+    await grove
+      .named('reader')
+      .ask('grove', 'take-over', '--recovery-key', grove.recoveryKey, '--accept=leader-heard');
     await grove.spread(['member'], 'reader');
     expect(await isTaken(standby, takeOver(before, standby))).toBe(false);
     expect(await isTaken(insider, again(51))).toBe(false);

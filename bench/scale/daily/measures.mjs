@@ -41,10 +41,10 @@ export function measureBlocks(root, repeats) {
     return {
       set: median(await inRounds(repeats, (round) => blockOf(setShared(round)))),
       apply: await blockOf(applyOne(fleet, 0)),
-      revoke: await blockOf(['revoke', 'site-9', '--force']),
-      'standby add': await blockOf(['standby', 'add', 'site-2', '--force']),
+      revoke: await blockOf(['revoke', 'site-9', '--accept=holding,last-hub']),
+      'standby add': await blockOf(['standby', 'add', 'site-2', '--accept=holding,never-linked']),
       history: await blockOf(['history']),
-      'hand-over': await blockOf(['hand-over', 'site-1', '--force']),
+      'hand-over': await blockOf(['hand-over', 'site-1', '--accept=holding,never-linked']),
     };
   });
 }
@@ -90,7 +90,7 @@ export async function measureSlowLine(root, { sites, kbits }) {
   return withFleet(root, { build: 'grove', enter }, async (fleet) => {
     const { leader: hub, member: office } = fleet;
     await startLinked(fleet);
-    await hub.ctl('standby', 'add', 'site-1', '--force');
+    await hub.ctl('standby', 'add', 'site-1', '--accept=holding,never-linked');
     await office.rest();
     slowDown(enter, hub, office, kbits);
     const database = new Database(join(office.directory, 'grove.db'), { readonly: true });
@@ -98,7 +98,7 @@ export async function measureSlowLine(root, { sites, kbits }) {
       const count = (rows) => database.prepare(`SELECT count(*) FROM ${rows}`).pluck().get();
       const linksEnded = () => count("node_events WHERE type = 'grove.peer-disconnected'");
       const [endedBefore, startedMs] = [linksEnded(), performance.now()];
-      await hub.ctl('hand-over', 'site-1', '--force');
+      await hub.ctl('hand-over', 'site-1', '--accept=holding,never-linked');
       await until(
         'the new leader has all reports',
         () => count('grove_reports') === sites || linksEnded() > endedBefore,
@@ -122,14 +122,21 @@ filter add dev lo parent 1: protocol ip u32 match ip sport ${source} 0xffff matc
   execFileSync(command, [...enter, 'tc', '-batch', '-'], { input });
 }
 
-const setShared = (round) => ['set', 'ntp-server', `ntp-${round}.example.org`, '--force'];
-const setOwn = (round) => ['set', 'site-name', `set-${round}.example.org`, '--on', 'site-1', '--force'];
+const setShared = (round) => ['set', 'ntp-server', `ntp-${round}.example.org`, '--accept=holding'];
+const setOwn = (round) => [
+  'set',
+  'site-name',
+  `set-${round}.example.org`,
+  '--on',
+  'site-1',
+  '--accept=holding',
+];
 
 /** Changes the first site's name in the file, and returns the command that applies it. */
 function applyOne({ paramsFile }, round) {
   const text = readFileSync(paramsFile, 'utf8');
   writeFileSync(paramsFile, text.replace(/site-name: .*/, `site-name: applied-${round}.example.org`));
-  return ['apply', paramsFile, '--force'];
+  return ['apply', paramsFile, '--accept=holding'];
 }
 
 async function costOf({ leader }, words) {

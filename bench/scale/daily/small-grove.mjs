@@ -15,8 +15,8 @@ export async function measureSmallGrove(root, builds, publishes, paramsCount = 1
     for (let round = 0; round < count; round += 1)
       for (const [leader] of groves) {
         const set = names.map((name) => ({ name, kind: 'text', value: `${round}` }));
-        if (paramsCount === 1) await leader.ask('/grove/params/set', { ...set[0], force: true });
-        else await leader.ask('/grove/params/apply', { set, force: true });
+        if (paramsCount === 1) await leader.ask('/grove/params/set', { ...set[0], accept: ['holding'] });
+        else await leader.ask('/grove/params/apply', { set, accept: ['holding'] });
         await sleep(gapMs);
       }
   };

@@ -6,8 +6,16 @@ import { foundingWork, joinInstead, type SettledRequest } from '../../../actors/
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
 import type { GroveCommand, ResultOf } from '../../operator/index.ts';
-import { accepts, closeCodes, guarded, invitersOf, printable } from '../../protocol/index.ts';
-import type { RequestActor } from '../../protocol/types.ts';
+import {
+  type Accepting,
+  accepts,
+  closeCodes,
+  guarded,
+  invitersOf,
+  printable,
+  type Refused,
+} from '../../protocol/index.ts';
+import type { Change, RequestActor } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { connectedPeers, currentPayload } from './grove-view.ts';
 import { rolloutOf } from './rollout.ts';
@@ -54,12 +62,30 @@ export async function foundAgain(
   }: Omit<Extract<GroveCommand, { type: 'found-again' }>, 'type'> = {},
 ): Promise<SettledRequest> {
   const leader = accepts(accepting, 'leader-heard') ? null : await heardLeader(parts);
-  if (leader !== null)
-    return guarded('leader-heard', { label: printable(leader.label, 64) }, { leader_heard: true });
+  if (leader !== null) return leaderHeard(leader);
   const request = { requestId: nanoid(), actor, from, keepsLeader };
   return await new Promise((resolve, reject) => {
     takeTurns(foundingWork(parts.system, parts.store, request, resolve)).catch(reject);
   });
+}
+
+// i[impl grove.take-over-guard]
+/** Only a link counts, because reports outlive a dead leader for a while. A node that may not take over gets that refusal instead. */
+export async function guardTakeOver(
+  parts: ControlSources,
+  { recovery }: Extract<Change, { kind: 'take-over' }>,
+  accepting: Accepting,
+): Promise<Refused | null> {
+  const payload = currentPayload(parts);
+  const leader = payload?.members.find(({ fp }) => fp === payload.leader_fp);
+  const link = leader && connectedPeers(parts).get(leader.fp);
+  if (leader === undefined || link === undefined || accepts(accepting, 'leader-heard')) return null;
+  const isStandby = payload?.standby?.some(({ leader_fp }) => leader_fp === parts.ownFingerprint);
+  return (isStandby || recovery != null) && (await isAlive(parts, link)) ? leaderHeard(leader) : null;
+}
+
+function leaderHeard({ label }: { readonly label: string }): Refused {
+  return guarded('leader-heard', { label: printable(label, 64) }, { leader_heard: true });
 }
 
 async function takeTurns(work: Iterator<void>): Promise<void> {

@@ -68,9 +68,7 @@ function missing(field: string): Refused {
 export const groveMethods = [
   implement('/grove/init', (call, { label }) => execute(call, { type: 'init', label }, membership)),
   joinMethod,
-  implement('/grove/leave', (call, { accept, force }) =>
-    execute(call, { type: 'leave', accept, ...(force === true ? { force } : {}) }, []),
-  ),
+  implement('/grove/leave', (call, { accept }) => execute(call, { type: 'leave', accept }, [])),
   // i[impl grove.withdraw]
   implement('/grove/withdraw', (call, { request_id }) =>
     execute(call, { type: 'withdraw', requestId: request_id }, ['withdrawn']),

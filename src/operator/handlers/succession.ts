@@ -54,8 +54,9 @@ export const successionMethods = [
         ...(althoughRemoved === true ? { althoughRemoved } : {}),
       };
       const before = call.control.payload();
-      // Forced, because the other members may be unreachable. The supervisor still listens to those that it reaches.
-      const outcome = await change(call, wanted, { ...options, force: true }, membership);
+      // The other members may be unreachable. The supervisor still listens to those that it reaches.
+      const accept = [...(options.accept ?? []), 'holding'];
+      const outcome = await change(call, wanted, { ...options, accept }, membership);
       if (!outcome.ok || !before.ok) return outcome;
       const [former, { seq }] = [viewOf(before.value), outcome.value];
       const summary = recovery === undefined ? {} : await describeRecovery(call, former, seq, from);

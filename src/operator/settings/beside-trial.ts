@@ -103,8 +103,7 @@ async function publishBesideRunning(
       return { ok: true, value: withLeftOut(withoutAbort(begun.value, trial.id), held, onHold, []) };
     if (!isBlocked(begun.reason)) return begun;
   }
-  if (options.dry_run === true)
-    return previewAfterTrial(call, held, trial, rest, { accept: options.accept, force: options.force });
+  if (options.dry_run === true) return previewAfterTrial(call, held, trial, rest, { accept: options.accept });
   const details = { ...published.reason.details, has_tried_values: namesTried };
   return { ok: false, reason: { ...published.reason, details } };
 }

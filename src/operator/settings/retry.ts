@@ -125,10 +125,7 @@ export async function retryValue(
   }
   if (isUnchanged) return publishRetry(call, held, scope, members, options);
   // `expect_seq` and `request_id` were for the version of the `set`.
-  const retried = await publishRetry(call, held, scope, members, {
-    accept: options.accept,
-    force: options.force,
-  });
+  const retried = await publishRetry(call, held, scope, members, { accept: options.accept });
   if (!retried.ok) return withNotes(answer, [`No member was asked to try again: ${retried.reason.message}.`]);
   const { seq, retry, notes = [] } = retried.value;
   return withNotes({ ok: true, value: { ...set, seq, retry } }, notes);

@@ -181,7 +181,7 @@ describe('the evidence for a change', () => {
   );
 
   it('can be added by a wave to a trial that was forced on members which get no change', async () => {
-    await apply({ set: [release('1.7', 'south')], ...job, try_on: ['north'], force: true });
+    await apply({ set: [release('1.7', 'south')], ...job, try_on: ['north'], accept: ['untried'] });
     grove.advance(5_000);
     expect((await status()).state).toBe('paused');
     await settings().widenTrial({ wave: ['south'] }, actor);

@@ -99,7 +99,7 @@ describe('the bake time', () => {
     await two.stop();
     grove.advance(5_000);
     expect(await settings().promoteTrial({}, actor)).toMatchObject(needsForce('waits for node-3'));
-    expect(await settings().promoteTrial({ force: true }, actor)).toMatchObject({ ok: true });
+    expect(await settings().promoteTrial({ accept: ['not-passed'] }, actor)).toMatchObject({ ok: true });
   });
 });
 

@@ -34,7 +34,7 @@ it.for(forms)(
     const leader = large?.leader ?? (await growGrove(place, ['office']))[0];
     const line = isSlow ? await openSlowLine(pageAddress(leader), { kbits: 400, roundTripMs: 100 }) : null;
     onTestFinished(() => line?.close());
-    await leader.ask('grove', 'param', 'set', 'release', 'first', '--force');
+    await leader.ask('grove', 'param', 'set', 'release', 'first', '--accept=holding');
     const page = await browser.openAt(line?.address ?? pageAddress(leader));
     const operator = new Operator(page, ways[way](page));
     const all = reported + machines + 1;

@@ -134,7 +134,7 @@ describe('after a trial that failed', () => {
 
 describe('during a trial', () => {
   beforeAll(() => set('firmware', '1.5.1', '--try-on', 'clinic-1,clinic-3', '--bake', '5m', '--promote'));
-  afterAll(() => leader.ask('trial', 'promote', '--force'));
+  afterAll(() => leader.ask('trial', 'promote', '--accept=not-passed'));
   picture('params', 'params', (page) => page.locator('[data-trial="baking"]').waitFor());
 });
 

@@ -75,7 +75,7 @@ it('compares a secret decrypted, and keeps its last value while the key is late'
   await leader.run('set', 'token', 'hunter2', '--kind', 'password');
   const { seen } = watched(leader, 'token');
   // A removal seals every secret anew.
-  await leader.run('revoke', member.fingerprint, '--force');
+  await leader.run('revoke', member.fingerprint, '--accept=holding,last-hub');
   const late = vi.spyOn(leader.system, 'openSecret').mockReturnValue(null);
   await leader.run('set', 'token', 'hunter3');
   expect(seen).toEqual(['hunter2']);
@@ -158,11 +158,11 @@ it('gives a revoked node the values that it had in every read, also after a rest
   await leader.run('group', 'add', 'staging', 'site');
   for (const [prefix, ...level] of [['production'], ['staging', '--on', 'staging']]) {
     await leader.run('set', 'host', `${prefix}-db`, ...level);
-    await leader.run('set', 'token', `${prefix}-token`, '--kind', 'password', '--force', ...level);
+    await leader.run('set', 'token', `${prefix}-token`, '--kind', 'password', '--accept=holding', ...level);
   }
   await expectToFollow(leader, member);
   const running = watched(member, 'host');
-  await leader.run('revoke', 'site', '--force');
+  await leader.run('revoke', 'site', '--accept=holding,last-hub');
   await expect.poll(() => codesOf(member), { timeout: 30_000 }).toContain('revoked');
   const { current_seq: removal } = await member.json('grove', 'status');
 

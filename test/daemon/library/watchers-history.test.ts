@@ -55,14 +55,14 @@ class History {
   async admit(): Promise<void> {
     const [label, group] = [`site-${this.#sites.length}`, this.#pick(groups)];
     const { node } = this.#add(label, await operatedNode({ log }), group);
-    const { token } = await this.#ask('/grove/token/create', { groups: [group], force: true });
+    const { token } = await this.#ask('/grove/token/create', { groups: [group], accept: ['holding'] });
     expect(await node.request('/grove/join', { invite: token })).toMatchObject({ ok: true });
-    await this.#ask('/grove/rename', { fingerprint: node.fingerprint, label, force: true });
+    await this.#ask('/grove/rename', { fingerprint: node.fingerprint, label, accept: ['holding'] });
   }
 
   async set(level = this.#pick(['', ...groups, this.#pick(this.#members).label])): Promise<void> {
     const values = this.#someValues(this.#random.sample(names, this.#random.between(1, 3)));
-    await this.#ask('/grove/params/apply', { set: entriesOf(values, level), force: true });
+    await this.#ask('/grove/params/apply', { set: entriesOf(values, level), accept: ['holding'] });
     this.#change(level, values);
   }
 
@@ -70,7 +70,7 @@ class History {
   async fillLevels(): Promise<void> {
     for (const level of ['', ...groups]) {
       const values = Object.fromEntries(names.map((name) => [name, `${name}-of-${level || 'grove'}`]));
-      await this.#ask('/grove/params/apply', { set: entriesOf(values, level), force: true });
+      await this.#ask('/grove/params/apply', { set: entriesOf(values, level), accept: ['holding'] });
       this.#change(level, values);
       await this.check();
     }
@@ -80,14 +80,14 @@ class History {
     const [level, values] = this.#pick([...this.#levels]);
     const name = this.#random.pick(names.filter((one) => values[one] !== undefined));
     if (name === undefined) return;
-    await this.#ask('/grove/params/unset', { name, ...(level && { on: level }), force: true });
+    await this.#ask('/grove/params/unset', { name, ...(level && { on: level }), accept: ['holding'] });
     this.#change(level, { [name]: undefined });
   }
 
   async regroup(): Promise<void> {
     const site = this.#pick(this.#members);
     const [from, to] = [site.group, this.#pick([...groups, undefined].filter((one) => one !== site.group))];
-    const change = { members: [site.label], force: true };
+    const change = { members: [site.label], accept: ['holding'] };
     if (from !== undefined && to !== undefined)
       await this.#ask('/grove/groups/move', { from, to, ...change });
     else
@@ -103,11 +103,11 @@ class History {
     const site = this.#pick(this.#members.filter((one) => one !== this.#leader));
     const level = levelsOf(site).findLast((one) => this.#levels.get(one)?.host !== undefined) ?? '';
     const values = { host: `tried-${this.#random.uuid()}`, token: `tried-${this.#random.uuid()}` };
-    const trial = { try_on: [site.label], bake_secs: 3_600, force: true };
+    const trial = { try_on: [site.label], bake_secs: 3_600, accept: ['untried'] };
     await this.#ask('/grove/params/apply', { set: entriesOf(values, level), ...trial });
     this.#trial = { site, level, values };
     await this.check();
-    await this.#ask(`/grove/trial/${end}`, { force: true });
+    await this.#ask(`/grove/trial/${end}`, { accept: ['not-passed'] });
     this.#trial = null;
     if (end === 'promote') this.#change(level, values);
   }
@@ -117,7 +117,7 @@ class History {
     const site = this.#pick(this.#members.filter(({ hasLed }) => !hasLed));
     site.kept = this.#valuesOf(site);
     this.#levels.delete(site.label);
-    await this.#ask('/grove/revoke', { fingerprint: site.node.fingerprint, force: true });
+    await this.#ask('/grove/revoke', { fingerprint: site.node.fingerprint, accept: ['holding', 'last-hub'] });
     await expect.poll(() => codesOf(site.node), soon).toContain('revoked');
     await this.check();
     await this.restart(site);
@@ -126,7 +126,7 @@ class History {
 
   async handOver(): Promise<void> {
     const next = this.#pick(this.#members.filter((one) => one !== this.#leader));
-    await this.#ask('/grove/hand-over', { member: next.label, force: true });
+    await this.#ask('/grove/hand-over', { member: next.label, accept: ['holding', 'never-linked'] });
     await expect.poll(() => next.node.control.status(), soon).toMatchObject({ state: 'leading' });
     next.hasLed = true;
     this.#leader = next;

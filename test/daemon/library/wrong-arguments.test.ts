@@ -84,7 +84,7 @@ function rightCalls(fp: string, directory: string): Call[] {
     ...changes.map((change) => ({
       type: 'change' as const,
       change,
-      force: true,
+      accept: ['holding'],
       ...(/secret/.test(JSON.stringify(change)) && { secretValues: ['hunter2'] }),
     })),
     {
@@ -280,20 +280,23 @@ it("takes the text 'false' for false in a flag, and for a text everywhere else",
   const execute = (change: object, rest = {}) =>
     leader.control.execute({ type: 'change', change, ...rest } as never, me);
   const twin = { kind: 'invite', member: { fp: 'ab'.repeat(32), label: 'site' }, replace: 'false' };
-  expect(await execute(twin, { force: true })).toMatchObject({ ok: false });
+  expect(await execute(twin, { accept: ['holding'] })).toMatchObject({ ok: false });
   expect(twin.replace).toBe('false');
   const secret = { kind: 'secret', name: 'token', secretKind: 'password', for: null };
   await execute({ ...secret, for: [leader.fingerprint] }, { secretValue: 'a' });
-  await execute({ ...secret, keepsReaders: 'false' }, { secretValue: 'b', force: true });
+  await execute({ ...secret, keepsReaders: 'false' }, { secretValue: 'b', accept: ['holding'] });
   expect(await leader.control.execute({ type: 'leave', force: 'false' } as never, me)).toMatchObject({
     ok: false,
   });
   const newcomers = [{ fp: 'cd'.repeat(32), wanted: 'guest', isNumbered: 'false' }];
-  await execute({ kind: 'enrol', newcomers }, { force: true });
-  await execute({ kind: 'standby', add: 'false', fp: member.fingerprint }, { force: true });
-  await execute({ kind: 'retry', scope: { app: 'shop', restart: 'false' } }, { force: true });
+  await execute({ kind: 'enrol', newcomers }, { accept: ['holding'] });
+  await execute(
+    { kind: 'standby', add: 'false', fp: member.fingerprint },
+    { accept: ['holding', 'never-linked'] },
+  );
+  await execute({ kind: 'retry', scope: { app: 'shop', restart: 'false' } }, { accept: ['holding'] });
   const tryOn = { members: [member.fingerprint], bakeSeconds: 60, promotes: 'false' };
-  await execute({ kind: 'settings', set: [{ ...tried, value: 'false' }], tryOn }, { force: true });
+  await execute({ kind: 'settings', set: [{ ...tried, value: 'false' }], tryOn }, { accept: ['holding'] });
   const { members, secrets, standby = [], retries, trial } = payloadOf(leader);
   expect(members.map(({ label }) => label).sort()).toEqual(['guest', 'office', 'site']);
   expect(secrets.find(({ name }) => name === 'token')).not.toHaveProperty('for');

@@ -85,7 +85,7 @@ describe('a node that is killed', () => {
 });
 
 async function publish({ watch }: Killable, value: string): Promise<number> {
-  const params = { name: 'hail', kind: 'text', value, force: true };
+  const params = { name: 'hail', kind: 'text', value, accept: ['holding'] };
   return ((await request(watch, '/grove/params/set', params)) as { seq: number }).seq;
 }
 

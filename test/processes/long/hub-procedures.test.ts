@@ -66,7 +66,7 @@ async function starWithOneSiteOff() {
     }
   };
   const expectAllLinked = async (value: string) => {
-    const { seq } = await ask('set', 'greeting', value, '--force');
+    const { seq } = await ask('set', 'greeting', value, '--accept=holding');
     const hasReported = (label: string) => expect.objectContaining({ label, seq, state: 'up-to-date' });
     const all = expect.arrayContaining(['hub', 'site-1', 'site-2'].map(hasReported));
     const rollout = async () =>
