@@ -17,7 +17,7 @@ export function showFailure(
   for (const text of printed === '' ? [] : printed.split('\n')) line(`    | ${text}`);
   // A command that stands alone needs no quotes.
   if (next !== null) field('next', actions[0]?.command === 'diagnose' ? next.replaceAll('`', '') : next);
-  if (way_back?.next) field('or', way_back.next);
+  if (way_back?.next) field('or', way_back.next.replace(/^`([^`]*)`$/, '$1'));
   if (way_back === undefined && cause_seq !== undefined) field('or', `seedling-ctl undo ${cause_seq}`);
 }
 

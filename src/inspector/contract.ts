@@ -446,7 +446,7 @@ export interface GroveStanding {
 }
 
 export interface SharedTrouble
-  extends Partial<Pick<MemberStanding, 'text_form' | 'fingerprint' | 'cause_seq'>> {
+  extends Partial<Pick<MemberStanding, 'text_form' | 'fingerprint' | 'cause_seq' | 'way_back'>> {
   readonly stand: Stand;
   readonly app: string | null;
   /** Follows the label of a member. */
@@ -496,6 +496,7 @@ export interface MemberRow
     | 'seq'
     | 'heard_at'
     | 'cause_seq'
+    | 'way_back'
   > {
   readonly stand: Stand;
   /** The version of its program; null when the member has not reported. */

@@ -9,9 +9,9 @@ export interface SharedFailure extends NextSteps {
   /** Such as `menu failed on shop-04 and 2 more, and was undone`. */
   readonly text: string;
   readonly cause: string;
-  /** The version to undo. */
+  /** The likely cause: the version to undo, unless there is `way_back`. */
   readonly cause_seq?: number;
-  /** For a failed release: the advice in place of an undo. Its `next` is null when the entry's own has that advice. */
+  /** The advice in place of an undo. Its `next` is null when there is no way back, or when the entry's own has that advice. */
   readonly way_back?: NextSteps;
   /** For a failed release: `diagnose` is a command of the definition, whose output no report has. */
   readonly has_diagnose_command?: true;

@@ -50,7 +50,7 @@ function sharedTroubles(members: readonly MemberStanding[]): readonly SharedTrou
   for (const member of members) {
     const stand = standOf(member);
     if (!troubled.has(stand)) continue;
-    const { fingerprint, label, text, text_form = 'state', reason, cause_seq } = member;
+    const { fingerprint, label, text, text_form = 'state', reason, cause_seq, way_back } = member;
     const app = member.troubles?.[0]?.app ?? null;
     const key = `${stand} ${app} ${reason}`;
     const first = troubles.get(key) ?? {
@@ -61,6 +61,7 @@ function sharedTroubles(members: readonly MemberStanding[]): readonly SharedTrou
       fingerprint,
       label,
       ...(cause_seq != null && { cause_seq }),
+      ...(way_back && { way_back }),
       count: 0,
     };
     troubles.set(key, { ...first, count: first.count + 1 });

@@ -19,7 +19,7 @@ export function standOf({
 }
 
 export function rowOf(member: MemberStanding): MemberRow {
-  const { fingerprint, label, text, text_form, reason, next, actions, seq, cause_seq } = member;
+  const { fingerprint, label, text, text_form, reason, next, actions, seq, cause_seq, way_back } = member;
   // This node hears itself at every moment, which would be a change in every round.
   const heard_at = member.is_self ? null : member.heard_at;
   const [stand, program, groups] = [standOf(member), programOf(member), groupsOf(member)];
@@ -33,6 +33,7 @@ export function rowOf(member: MemberStanding): MemberRow {
     ...(text_form !== undefined && { text_form }),
     ...(actions !== undefined && { actions }),
     ...(cause_seq != null && { cause_seq }),
+    ...(way_back && { way_back }),
     seq,
     heard_at,
     program,

@@ -1,10 +1,11 @@
 /** The strip at the foot of every view of the leader: how the newest version lands, what holds it up, and Undo. */
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { NextSteps } from '../../../protocol/index.ts';
 import type { GroveStanding, SharedTrouble } from '../../contract.ts';
 import { can, standingQuery } from '../data/node.ts';
 import { leaderVerdict } from '../data/verdict.ts';
-import { openDialog, type UndoTarget } from '../grove/dialog-state.ts';
+import { openDialog, revertTitle, type UndoTarget } from '../grove/dialog-state.ts';
 import { Counts, StandBar } from '../parts/counts.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { now } from '../parts/time.tsx';
@@ -46,7 +47,8 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
   const failures = standing.brief?.failures ?? [];
   // A lost member is worse than any failure of an app.
   const failure = trouble?.stand === 'lost' ? undefined : failures[0];
-  const undone = failure ? (failure.way_back ? null : (failure.cause_seq ?? null)) : undoOffered(standing);
+  const wayBack = (failure ?? trouble)?.way_back;
+  const undone = failure ? (failure.cause_seq ?? null) : undoOffered(standing);
   return (
     <section
       ref={useHeight()}
@@ -82,7 +84,8 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
             Open the trial
           </a>
         )}
-        {undone !== null && (
+        {wayBack && <Revert steps={wayBack} />}
+        {!wayBack && undone !== null && (
           <Undo target={{ seq: undone }} text={undone === seq ? 'Undo' : `Undo version ${undone}`} />
         )}
         <button type="button" class="plain square" aria-label="Hide this version" onClick={dismiss}>
@@ -121,6 +124,19 @@ export function Undo({ target, text = 'Undo' }: { readonly target: UndoTarget; r
   return (
     <button type="button" onClick={() => (openDialog.value = { kind: 'undo', target })}>
       <Icon name="undo" /> {text}
+    </button>
+  );
+}
+
+// g[impl report.way-back]
+/** Takes the place of Undo where the leader advises a revert. Other ways back have no button here. */
+export function Revert({ steps }: { readonly steps: NextSteps }) {
+  const action = steps.actions?.find(({ command }) => command === 'grove revert');
+  if (action === undefined || !can('/grove/revert')) return null;
+  const [seq, names] = [Number(action.args[0]), action.args.slice(1)];
+  return (
+    <button type="button" onClick={() => (openDialog.value = { kind: 'revert', seq, names })}>
+      <Icon name="undo" /> {revertTitle(seq, names)}
     </button>
   );
 }

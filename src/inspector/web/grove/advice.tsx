@@ -9,7 +9,7 @@ import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
 import { can, isHandedOver, standing } from '../data/node.ts';
 import { sentence, WithCommands } from '../parts/sentence.tsx';
-import { type OpenDialog, openDialog } from './dialog-state.ts';
+import { type OpenDialog, openDialog, revertTitle } from './dialog-state.ts';
 
 type Control =
   | { readonly text: string; readonly href: string }
@@ -91,10 +91,10 @@ const controls: { readonly [command: string]: MakeControl } = {
     const effect = 'This node stops warning of its key. The key itself stays valid.';
     return confirm('Note that it is destroyed', '/grove/revoke', { fingerprint, destroyed: true }, effect);
   },
-  'grove revert': ([seq, name]) =>
-    name === undefined
-      ? open(`Revert to version ${seq}`, '/grove/revert', { kind: 'revert', seq: Number(seq) })
-      : link('the history', 'history'),
+  'grove revert': ([seq, ...names]) =>
+    names.includes('NAME')
+      ? link('the history', 'history')
+      : open(revertTitle(Number(seq), names), '/grove/revert', { kind: 'revert', seq: Number(seq), names }),
   undo: ([seq]) => open(`Undo version ${seq}`, '/grove/undo', { kind: 'undo', target: { seq: Number(seq) } }),
   'grove dismiss': ([hash = '']) =>
     confirm(

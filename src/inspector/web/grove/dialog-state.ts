@@ -34,7 +34,7 @@ export type OpenDialog =
       readonly app: string;
       readonly advised?: { readonly on: string | undefined } | undefined;
     }
-  | { readonly kind: 'revert'; readonly seq: number }
+  | { readonly kind: 'revert'; readonly seq: number; readonly names?: readonly string[] }
   | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }
   /** One request, after a question. */
   | {
@@ -68,4 +68,8 @@ addEventListener('hashchange', closeDialog);
 
 export function closeDialog(): void {
   openDialog.value = null;
+}
+
+export function revertTitle(seq: number, names: readonly string[]): string {
+  return `Revert ${names.length === 0 ? '' : `${names.join(', ')} `}to version ${seq}`;
 }

@@ -1,7 +1,7 @@
 /** Makes the params what they were at a version, as `seedling-ctl revert` does, after showing what that changes. */
 
 import { useState } from 'preact/hooks';
-import { closeDialog } from '../grove/dialog-state.ts';
+import { closeDialog, revertTitle } from '../grove/dialog-state.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Tick } from '../parts/tick.tsx';
 import { GoingBack } from './going-back.tsx';
@@ -10,18 +10,19 @@ interface RevertDialogProps {
   readonly seq: number;
   /** Of a replaced version, whose number another version has too. */
   readonly hash?: string | undefined;
-  /** Only this param. */
-  readonly name?: string | undefined;
+  /** Only these params. */
+  readonly names?: readonly string[];
 }
 
 // w[impl view.revert]
-export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
+export function RevertDialog({ seq, hash, names = [] }: RevertDialogProps) {
   const [secrets, setSecrets] = useState(false);
   const [groups, setGroups] = useState(false);
-  const title = `Revert ${name === undefined ? '' : `${name} `}to version ${seq}`;
+  const title = revertTitle(seq, names);
+  const isWhole = names.length === 0;
   const wanted = {
     ...(hash === undefined ? { seq } : { hash }),
-    ...(name === undefined ? {} : { names: [name] }),
+    ...(isWhole ? {} : { names }),
     ...(secrets ? { secrets } : {}),
     ...(groups ? { groups } : {}),
   };
@@ -34,14 +35,13 @@ export function RevertDialog({ seq, hash, name }: RevertDialogProps) {
           return (
             <>
               <p>
-                A new version gives{' '}
-                {name === undefined ? 'params the values that they' : `${name} the values that it`} had at
-                version {seq}. Nobody is invited or revoked.
+                A new version gives {isWhole ? 'params' : names.join(', ')} the values that{' '}
+                {names.length === 1 ? 'it' : 'they'} had at version {seq}. Nobody is invited or revoked.
               </p>
-              {name === undefined && (
+              {isWhole && (
                 <Tick text="Put back the lists of the groups too" value={groups} change={setGroups} />
               )}
-              {name === undefined && (changedSecrets !== '' || secrets) && (
+              {isWhole && (changedSecrets !== '' || secrets) && (
                 <Tick
                   text={`Also revert the secrets that changed since: ${changedSecrets}`}
                   value={secrets}

@@ -2,7 +2,7 @@
 
 import type { GroveStanding, MemberRow, RolloutSentence } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
-import { Undo } from '../app/strip.tsx';
+import { Revert, Undo } from '../app/strip.tsx';
 import { leaderVerdict, standTones } from '../data/verdict.ts';
 import { Advice } from '../grove/advice.tsx';
 import { Counts, StandBar } from '../parts/counts.tsx';
@@ -86,7 +86,9 @@ function Line({ line: { text, next, actions = [], mood }, member }: LineProps) {
           <Advice text={capitalised(next)} actions={actions} member={member} />
         </p>
       )}
-      {causeSeq != null && !isAdvised && <Undo target={{ seq: causeSeq }} />}
+      {causeSeq != null &&
+        !isAdvised &&
+        (member?.way_back ? <Revert steps={member.way_back} /> : <Undo target={{ seq: causeSeq }} />)}
     </li>
   );
 }

@@ -1,0 +1,71 @@
+/**
+ * The way back from a likely cause.
+ *
+ * `undo` brings back whatever that version has replaced. After two bad values this is the first of them, and an operator who follows
+ * such advice alternates between the two for ever. It may also be a password that was changed because it had leaked.
+ *
+ * What must always hold: no advice leads to a value that has failed or has run nowhere, nor to the earlier text of a secret.
+ */
+
+import { type AppTrouble, appOfParam, listedApp } from '../../protocol/index.ts';
+import { blamesAny } from './app-troubles.ts';
+import type { JudgedMember } from './grove-verdicts.ts';
+import {
+  downFrom,
+  type EffectOf,
+  type LikelyCause,
+  type PartialRevert,
+  type VersionEffect,
+} from './likely-cause.ts';
+
+// g[impl report.way-back]
+/** What to do in place of an undo of the cause; undefined where the undo is right. `troubles`: none for a lost member. */
+export function revertInstead(
+  cause: LikelyCause,
+  troubles: readonly AppTrouble[],
+  member: JudgedMember,
+  { members, effectOf }: { readonly members: readonly JudgedMember[]; readonly effectOf: EffectOf },
+): PartialRevert | undefined {
+  const [app] = troubles.map((trouble) => trouble.app);
+  const { heard } = member.evidence;
+  const rotated = effectOf(cause.seq)?.rotated() ?? [];
+  const names = cause.changed.filter(
+    (name) =>
+      !rotated.includes(name) &&
+      appOfParam(name) === null &&
+      (app === undefined || troubles.some((one) => blamesAny(one, [name]))),
+  );
+  const ranSeq = Math.max(listedApp(heard?.report, app)?.seq ?? cause.seq, heard?.passedSeq ?? 0);
+  let firstBad = cause.seq;
+  for (const seq of names.length === 0 ? [] : downFrom(cause.seq - 1, ranSeq)) {
+    const effect = effectOf(seq);
+    if (!effect?.changedFor(member.fp, names).length) continue;
+    // This member has not run the value, perhaps because it was off. Others may have.
+    const hasWorked = !effectOf(firstBad)?.replacesFailed(names) && isRunElsewhere(members, effect, seq, app);
+    if (hasWorked || effect.rotated().some((name) => names.includes(name))) break;
+    firstBad = seq;
+  }
+  return firstBad === cause.seq && rotated.length === 0 ? undefined : { seq: firstBad - 1, names };
+}
+
+/** By the members of one answer, so that a thousand failing members cost one search. */
+const searched = new WeakMap<readonly JudgedMember[], Map<string, boolean>>();
+
+/** Whether the app runs this version or a later one on a member that the version has changed. */
+function isRunElsewhere(
+  members: readonly JudgedMember[],
+  effect: VersionEffect,
+  seq: number,
+  app: string | undefined,
+): boolean {
+  const known = searched.get(members) ?? new Map<string, boolean>();
+  const key = `${seq} ${app}`;
+  const isRun =
+    known.get(key) ??
+    members.some(
+      ({ fp, evidence }) =>
+        (listedApp(evidence.heard?.report, app)?.seq ?? 0) >= seq && effect.changedFor(fp).length > 0,
+    );
+  searched.set(members, known.set(key, isRun));
+  return isRun;
+}
