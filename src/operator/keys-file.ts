@@ -36,7 +36,11 @@ export function parseKeysFile(bytes: Uint8Array): {
         problem: `the key counts, but its label cannot be read: the file ${decoded.problem}`,
       });
     const parsed = parseLine(content);
-    if (typeof parsed === 'string') problems.push({ line, problem: parsed });
+    if (typeof parsed === 'string')
+      problems.push({
+        line,
+        problem: !decoded.ok && content.includes('\0') ? `the file ${decoded.problem}` : parsed,
+      });
     else if (keys.has(parsed.fingerprint))
       problems.push({ line, problem: 'this fingerprint is on an earlier line' });
     else if (keys.size >= operatorKeysMax)
