@@ -9,6 +9,7 @@
  * - After new files have arrived, the old code may give the first answers. An `http` check without `for` then gets an **implied `for`**.
  *   The operator did not ask for that time, so a slow service that passes when `within` ends is confirmed too.
  */
+
 import {
   type AppConfirm,
   type AppDefinition,
@@ -16,6 +17,7 @@ import {
   confirmSlackMsDefault,
   probationPauseMs,
 } from '../../src/apps/rules/index.ts';
+import { backOffMs } from '../../src/protocol/index.ts';
 
 /** Times are monotonic milliseconds. */
 export interface ProbationNotes {
@@ -48,8 +50,8 @@ const extraProbationMsMax = 15 * 60_000;
 /** Each further try of a repair or an undo doubles its probation. Otherwise a service that recovers slowly would be restarted for ever. */
 export function beginProbation({ confirm }: AppDefinition, tries: number, nowMs: number): ProbationNotes {
   const withinMs = confirm?.within_ms ?? confirmSlackMsDefault;
-  const extraMs = Math.min(extraProbationMsMax, withinMs * (2 ** Math.max(0, tries - 1) - 1));
-  return { endsMs: nowMs + withinMs + extraMs, passingSinceMs: null, failure: null, probes: 0 };
+  const probationMs = backOffMs(withinMs, Math.max(0, tries - 1), withinMs + extraProbationMsMax);
+  return { endsMs: nowMs + probationMs, passingSinceMs: null, failure: null, probes: 0 };
 }
 
 // g[impl change.probation] g[impl change.stale-code]

@@ -9,7 +9,7 @@ import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { ToReplaced } from '../../machines/replaced-events.ts';
 import type { LinkRecord } from '../../machines/supervisor/supervisor-context.ts';
 import type { GroveStore, ReplacedRow } from '../../src/ports/index.ts';
-import { isListed, isVerdictOf, payloadView, signVerdict } from '../../src/protocol/index.ts';
+import { backOffMs, isListed, isVerdictOf, payloadView, signVerdict } from '../../src/protocol/index.ts';
 import type {
   Payload,
   ReplacedClaim,
@@ -163,7 +163,7 @@ class ClaimRelay {
       } else if (claim.dueMs <= nowMs) {
         this.#beginRound(claim);
         this.#tell(standing, claim);
-        claim.retryMs = Math.min(2 * claim.retryMs, retryMsMax);
+        claim.retryMs = backOffMs(claim.retryMs, 1, retryMsMax);
       }
       this.#wakeIn(claim.dueMs - nowMs);
     }

@@ -5,7 +5,9 @@
  * The chart knows no bytes and no position. The blocks in the store say what is still lacking, so a fetch goes on where it stopped after
  * a lost link or a power cut. It runs until the node has the source, or no longer needs it.
  */
+
 import { assign, cancel, enqueueActions, setup } from 'xstate';
+import { backOffMs } from '../../src/protocol/index.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import type { FetchEvent } from './file-events.ts';
 
@@ -45,7 +47,7 @@ const backOffsMs = {
 
 function backOff(name: keyof typeof backOffsMs, times: number): number {
   const [firstMs, largestMs] = backOffsMs[name];
-  return Math.min(largestMs, firstMs * 2 ** times);
+  return backOffMs(firstMs, times, largestMs);
 }
 
 const otherStalled = ({ stalled, peer }: FetchContext) => stalled.filter((other) => other !== peer);

@@ -4,8 +4,10 @@
  * The looks go on in every state, because they measure how long a finding lasts. After a failed post the notifier pauses, and the
  * first look after the pause brings the next try. What was told is kept outside, because this actor may be replaced at any time.
  */
+
 import { assign, raise, setup } from 'xstate';
 import { graceSecondsDefault } from '../../src/fleet/index.ts';
+import { backOffMs } from '../../src/protocol/index.ts';
 import { expectType } from '../changes.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
 
@@ -40,7 +42,7 @@ export function notifierDelays(graceMs: number) {
     look,
     postTimeout: postTimeoutMs,
     pause: ({ context }: { readonly context: NotifierContext }) =>
-      Math.min(pauseMsMax, look * 2 ** (context.failures - 1)) - look / 2,
+      backOffMs(look, context.failures - 1, pauseMsMax) - look / 2,
   };
 }
 

@@ -5,7 +5,9 @@
  * again. Each try begins by reading the token, because its file may have a new one by now, and an operator may have made the node a
  * member meanwhile. The token is a secret, so it stays with the provided actions and actors, and is in no context and no event.
  */
+
 import { setup } from 'xstate';
+import { backOffMs } from '../../src/protocol/index.ts';
 import { expectType } from '../changes.ts';
 import { tokenJoinDelays } from '../delays.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';
@@ -123,7 +125,7 @@ function afterFailure(context: TokenJoinContext, { detail, isRefusal, chance }: 
   const { retry, retryMax, retryRefused } = tokenJoinDelays;
   const refusals = context.refusals + (isRefusal ? 1 : 0);
   const sparesLine = isRefusal && refusals > eagerRefusalsMax;
-  const meanMs = sparesLine ? retryRefused : Math.min(retryMax, retry * 2 ** context.failures);
+  const meanMs = sparesLine ? retryRefused : backOffMs(retry, context.failures, retryMax);
   const pauseMs = Math.round(meanMs * (0.5 + chance));
   return { problem: detail, failures: context.failures + 1, refusals, pauseMs };
 }

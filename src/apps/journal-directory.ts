@@ -7,7 +7,7 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { fileReason, isCode, replaceFileDurably, syncDirectory } from '../files/index.ts';
+import { fileReason, hashOf, isCode, replaceFileDurably, syncDirectory } from '../files/index.ts';
 import { openSecretBox } from '../keys/secret-box/index.ts';
 import type {
   AppFileRow,
@@ -25,7 +25,7 @@ import { type AppActionsOptions, createAppActions } from './app-actions.ts';
 import { type AppChangesParts, type ClosableChanges, createAppChanges } from './changes/index.ts';
 import { pathsOfCommand } from './command-paths.ts';
 import { type CopiesOptions, openCopies } from './copies-directory.ts';
-import { hashOf, ownCopies } from './copy-file.ts';
+import { ownCopies } from './copy-file.ts';
 import { ownFiles } from './replace-file.ts';
 
 export interface OpenChangesOptions

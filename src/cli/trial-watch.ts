@@ -3,11 +3,12 @@
 import type { AnswerOf } from '../operator/index.ts';
 import { OperatorError } from '../operator/index.ts';
 import type { Json } from '../protocol/types.ts';
+import { spanText } from '../text/index.ts';
 import type { TrialAnswer } from './answer-types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { stillFetching } from './fetch-wait.ts';
-import { duration, labelList, type Output, safe, sentenceCharactersMax } from './output.ts';
+import { labelList, type Output, safe, sentenceCharactersMax } from './output.ts';
 import { pause, pollPauseMs, pollPauseMsMin } from './polling.ts';
 import { windowError, windowWaits } from './window-wait.ts';
 
@@ -68,9 +69,7 @@ export async function awaitTrial(
       progress.show(trial);
       const now = performance.now();
       if (now >= deadline)
-        return unfinished(
-          `trial ${id} has no verdict after ${duration(Math.round((now - began) / 1_000))}, and goes on`,
-        );
+        return unfinished(`trial ${id} has no verdict after ${spanText(now - began, 'fine')}, and goes on`);
       await pause(pollPauseMs(now - began, deadline - now), context.io.signal);
     }
   } finally {
@@ -174,7 +173,7 @@ function progressText({ id, members, waves = [], setbacks = [], bake_left_secs: 
   return [
     `trial ${id}`,
     ...(wave === 0 ? [] : [`wave ${wave} of ${waves.length}`]),
-    ...(left === null ? [] : [`baking: ${duration(Math.ceil(left))} left`]),
+    ...(left === null ? [] : [`baking: ${spanText(Math.ceil(left) * 1_000, 'fine')} left`]),
     ...(awaited.length === 0 ? [] : [`waiting for ${labelList(awaited, progressLabelsMax)}`]),
     ...setbacks.slice(-1).map((setback) => `began again because ${safe(setback)}`),
   ].join(', ');

@@ -1,5 +1,4 @@
 /** What `seedling-ctl` does as root: puts a system app into the directory that the helper reads, and takes it out. */
-import { createHash } from 'node:crypto';
 import {
   chmodSync,
   chownSync,
@@ -16,6 +15,7 @@ import { parseDefinitionFile, rewriteTemplateFiles } from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../apps/rules/index.ts';
 import {
   fileReason,
+  hashOf,
   readBytes,
   readTextFile,
   replaceFileDurably,
@@ -144,7 +144,7 @@ function copyTemplate(source: string, directory: string, gid: number): string {
   } catch (cause) {
     throw new Error(`the template ${source} cannot be read: ${fileReason(cause)}`, { cause });
   }
-  const mark = createHash('sha256').update(bytes).digest('hex').slice(0, 12);
+  const mark = hashOf(bytes).slice(0, 12);
   const path = join(directory, `${mark}-${basename(source).replace(/^[0-9a-f]{12}-/, '')}`);
   if (existsSync(path) && readFileSync(path).equals(bytes)) return path;
   makePublicDirectory(directory);

@@ -2,10 +2,10 @@
  * Starts the inspector for a node or a simulation: the socket, the token and the flight recorder.
  */
 
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { ownHostname, replaceFileDurably } from '../files/index.ts';
+import { hashOf, ownHostname, replaceFileDurably } from '../files/index.ts';
 import { inspectorUrlFileName, packageVersion } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { collectBundle } from './collect-bundle.ts';
@@ -131,7 +131,7 @@ function serve(
 ): Promise<Door> {
   const { fingerprint } = subject.identity;
   // Where no node runs, the token stands for one, so that the cookie is nobody else's either.
-  const cookieOwner = fingerprint === '' ? createHash('sha256').update(token).digest('hex') : fingerprint;
+  const cookieOwner = fingerprint === '' ? hashOf(token) : fingerprint;
   return openDoor(options, async (certificate) => {
     const { answer } = await import('./http-server.ts');
     return answer({ ...options, subject, token, cookieOwner, certificate });

@@ -75,12 +75,26 @@ function partsOf(ms: number, timeZone: string | undefined): MomentParts {
   return parts;
 }
 
-/** `2 min`, `3 h`, `5 days`. */
-export function spanText(ms: number): string {
-  if (ms < minuteMs) return 'less than a minute';
-  if (ms < hourMs) return `${Math.floor(ms / minuteMs)} min`;
-  if (ms < 2 * dayMs) return `${Math.floor(ms / hourMs)} h`;
-  return `${Math.floor(ms / dayMs)} days`;
+/** From the largest down. A span takes the first unit whose `fromMs` it reaches. */
+const spanUnits = [
+  { name: 'days', ms: dayMs, fromMs: 2 * dayMs },
+  { name: 'h', ms: hourMs, fromMs: hourMs },
+  { name: 'min', ms: minuteMs, fromMs: minuteMs },
+  { name: 's', ms: 1_000, fromMs: 0 },
+] as const;
+
+/**
+ * A duration for people. A `rough` one suits an age, whose text should seldom change: `less than a minute`, `2 min`, `3 h`, `5 days`.
+ * A `fine` one suits a wait or a measurement: `250 ms`, `1.5 s`, `2 min 30 s`, `3 h`.
+ */
+export function spanText(ms: number, detail: 'rough' | 'fine' = 'rough'): string {
+  if (detail === 'rough' && ms < minuteMs) return 'less than a minute';
+  if (ms > 0 && ms < 1_000) return `${Math.round(ms)} ms`;
+  if (ms < 10_000) return `${Math.max(0, Math.round(ms / 100) / 10)} s`;
+  const [unit = spanUnits[3], next] = spanUnits.filter(({ fromMs }) => ms >= fromMs);
+  const text = `${Math.floor(ms / unit.ms)} ${unit.name}`;
+  if (detail === 'rough' || next === undefined || ms % unit.ms < next.ms) return text;
+  return `${text} ${Math.floor((ms % unit.ms) / next.ms)} ${next.name}`;
 }
 
 /**

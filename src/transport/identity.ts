@@ -2,16 +2,10 @@
  * A node's identity: an Ed25519 key in `oi.key` of its data directory, created at the first start, and the
  * certificate made from it in memory. The fingerprint is the SHA-256 of the key's SubjectPublicKeyInfo.
  */
-import {
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-} from 'node:crypto';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { createFileDurably, isCode, replaceFileDurably } from '../files/index.ts';
+import { createFileDurably, hashOf, isCode, replaceFileDurably } from '../files/index.ts';
 import { selfSignedCertificate } from './certificate.ts';
 
 export interface Identity {
@@ -75,7 +69,7 @@ export function createEphemeralIdentity(): Identity {
 // t[impl identity.fingerprint]
 function identityOf(privateKey: KeyObject): Identity {
   const spki = createPublicKey(privateKey).export({ format: 'der', type: 'spki' });
-  const fingerprint = createHash('sha256').update(spki).digest('hex');
+  const fingerprint = hashOf(spki);
   return {
     fingerprint,
     publicKey: spki.subarray(spkiPrefixBytes).toString('hex'),

@@ -18,7 +18,7 @@ describe('the convergence view', () => {
         await row.locator(`[data-label="${label}"]`, { hasText: /^\d+ ms$|^[\d.]+ s$/ }).waitFor();
       }
       // The leader has the version at the moment of the publish.
-      await expect.poll(() => row.locator('[data-label="clinic-1"]').textContent()).toBe('0 ms');
+      await expect.poll(() => row.locator('[data-label="clinic-1"]').textContent()).toBe('0 s');
     }
     await expect
       .poll(() => page.locator('.plot').getAttribute('aria-label'))

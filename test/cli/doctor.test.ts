@@ -38,11 +38,11 @@ it('says in which direction the clocks differ, from a minute on', () => {
   expect(clock(60)).toMatchObject({ state: 'good' });
   expect(clock(432)).toMatchObject({
     state: 'bad',
-    message: "the leader's clock is 7m 12s ahead of this machine's",
+    message: "the leader's clock is 7 min 12 s ahead of this machine's",
   });
   expect(clock(-7_200)).toMatchObject({
     state: 'bad',
-    message: "the leader's clock is 2h 0m behind this machine's",
+    message: "the leader's clock is 2 h behind this machine's",
   });
 });
 

@@ -16,10 +16,22 @@ it('a moment is written in the time zone of whoever reads it', () => {
 });
 
 it('a span is written in its largest unit', () => {
-  expect([20_000, 150_000, 3 * hour, 80 * hour].map(spanText)).toEqual([
+  expect([20_000, 150_000, 3 * hour, 80 * hour].map((ms) => spanText(ms))).toEqual([
     'less than a minute',
     '2 min',
     '3 h',
     '3 days',
   ]);
+});
+
+it.each([
+  [0, '0 s'],
+  [250, '250 ms'],
+  [1_540, '1.5 s'],
+  [59_999, '59 s'],
+  [150_000, '2 min 30 s'],
+  [3 * hour + 59_000, '3 h'],
+  [80 * hour, '3 days 8 h'],
+])('a fine span of %d ms is written as %s', (ms, text) => {
+  expect(spanText(ms, 'fine')).toBe(text);
 });

@@ -50,7 +50,7 @@ export function parseDuration(text: string): number | null {
   );
 }
 
-/** In the largest unit that gives a whole number. */
+/** As a definition writes it, in the largest unit that gives a whole number. `parseDuration` reads it back exactly. */
 export function durationText(ms: number): string {
   const [unit, size] = Object.entries(unitsMs).find(([, one]) => ms > 0 && ms % one === 0) ?? ['s', 1];
   return `${ms / size}${unit}`;

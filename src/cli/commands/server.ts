@@ -2,11 +2,11 @@
 
 import { type Command, Option } from 'commander';
 import { readNodeFingerprint } from '../../operator/index.ts';
-import { untoldProblems } from '../../text/index.ts';
+import { spanText, untoldProblems } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
-import { duration, fields, safe, shownWord, showWarnings, table } from '../output.ts';
+import { fields, safe, shownWord, showWarnings, table } from '../output.ts';
 import { askRollout } from '../rollout-watch.ts';
 import { wholeNumber } from './grove.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
@@ -64,7 +64,7 @@ async function status(context: CommandContext): Promise<void> {
   }
   output.line(
     fields([
-      ['node', `${node.hostname}, Grove ${node.version}, up ${duration(node.uptime_secs)}`],
+      ['node', `${node.hostname}, Grove ${node.version}, up ${spanText(node.uptime_secs * 1_000, 'fine')}`],
       ['fingerprint', node.spki_fingerprint],
       ['listening', node.listen.join(', ')],
       ['connections', node.connections],

@@ -1,8 +1,10 @@
 /** What a running node says about itself, its network, its clock and the other members. */
+
 import type { AnswerOf } from '../../operator/index.ts';
 import { packageVersion } from '../../operator/index.ts';
+import { spanText } from '../../text/index.ts';
 import type { Shown, ShownRollout } from '../answer-types.ts';
-import { count, duration } from '../output.ts';
+import { count } from '../output.ts';
 import { advice, bad, type Finding, good } from './finding.ts';
 
 export interface NodeAnswers {
@@ -40,7 +42,7 @@ export function nodeFindings({ status, rollout, peers }: NodeAnswers): readonly 
 
 function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status']): Finding {
   const installed = packageVersion();
-  const answers = `the node on ${hostname} answers: Grove ${version}, up ${duration(uptime_secs)}`;
+  const answers = `the node on ${hostname} answers: Grove ${version}, up ${spanText(uptime_secs * 1_000, 'fine')}`;
   if (version === installed) return good('node', answers);
   return {
     ...advice(
@@ -91,7 +93,7 @@ function addressFindings({ addresses = [], grove }: NodeAnswers['status']): read
 function clockFindings({ leader_clock_ahead_secs: ahead }: NodeAnswers['status']): readonly Finding[] {
   if (ahead === undefined || ahead === null) return [];
   if (Math.abs(ahead) <= clockSecondsMax) return [good('clock', "agrees with the leader's")];
-  const message = `the leader's clock is ${duration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} this machine's`;
+  const message = `the leader's clock is ${spanText(Math.abs(ahead) * 1_000, 'fine')} ${ahead > 0 ? 'ahead of' : 'behind'} this machine's`;
   return [bad('clock', message, 'set the wrong one of the two, and let a time server keep both')];
 }
 

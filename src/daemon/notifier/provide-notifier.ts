@@ -1,9 +1,10 @@
 /** Gives the notifier's chart its IO. The URL is a secret, so it stays in these closures, and out of every context and event. */
-import { createHash } from 'node:crypto';
+
 import type { ActorRefFrom } from 'xstate';
 import { callbackActor, whenStoreFails } from '../../../actors/index.ts';
 import { notifierDelays, notifierMachine, sendFrom } from '../../../machines/index.ts';
 import type { NewsLooked, PostEnded } from '../../../machines/notifier/notifier-machine.ts';
+import { hashOf } from '../../files/index.ts';
 import { graceSecondsDefault } from '../../fleet/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
@@ -30,7 +31,7 @@ export function provideNotifier(
     return false as const;
   }
   const graceMs = notifyAfter * 1_000;
-  const desk = new NewsDesk(parts, createHash('sha256').update(url).digest('hex'), graceMs);
+  const desk = new NewsDesk(parts, hashOf(url), graceMs);
   return notifierMachine.provide({
     actors: {
       saveAtStop: callbackActor(() => () => desk.keepGoodbyes()),

@@ -1,5 +1,7 @@
 /** Reads a machine's definition into plain data: its states, and every transition with guard, actions and delay. */
+
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
+import { spanText } from '../../text/index.ts';
 import type { ChartState, ChartTransition, MachineDescription } from './chart.ts';
 
 export interface MachineNaming {
@@ -70,17 +72,11 @@ function triggerOf(
 ): string {
   if (delay !== undefined) {
     const ms = delays[delay] ?? Number(delay);
-    return `after ${delay}${Number.isFinite(ms) ? ` ${formatDelay(ms)}` : ''}`;
+    return `after ${delay}${Number.isFinite(ms) ? ` ${spanText(ms, 'fine')}` : ''}`;
   }
   const [, outcome, actor] = /^xstate\.(done|error)\.actor\.(.*)$/.exec(event) ?? [];
   if (outcome === undefined) return event === '*' ? 'any other event' : event;
   return `${actor === '*' ? 'an actor' : actor} ${outcome === 'done' ? 'is done' : 'fails'}`;
-}
-
-/** `5 s`, `250 ms`, `1 min`. */
-export function formatDelay(ms: number): string {
-  if (ms >= 60_000 && ms % 60_000 === 0) return `${ms / 60_000} min`;
-  return ms >= 1_000 ? `${ms / 1_000} s` : `${ms} ms`;
 }
 
 function delaysOf(

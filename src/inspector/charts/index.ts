@@ -3,7 +3,7 @@
  * a browser.
  */
 export type * from './chart.ts';
-export { describeMachine, formatDelay, type MachineNaming } from './describe-machine.ts';
+export { describeMachine, type MachineNaming } from './describe-machine.ts';
 export { drawingAsSvg, drawSvg, pathData, placedLines, viewBox } from './draw-svg.ts';
 export { arranged, forPage, layOut } from './lay-out.ts';
 export { fontSize, laptopScale, nameHeight, padding } from './metrics.ts';

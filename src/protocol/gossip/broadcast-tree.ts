@@ -20,6 +20,7 @@
  * This file is one function from state and event to state and outputs, without clock, randomness or IO.
  */
 
+import { backOffMs } from '../back-off.ts';
 import { leaderLinksMax } from '../dialling/dial-limits.ts';
 import { announcersMax, refusedPayloadsMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
@@ -984,8 +985,7 @@ function roundLinksMax(state: TreeState, isInBurst: boolean): number | null {
 
 function announceDelay(state: TreeState, isInBurst: boolean): number {
   if (!isInBurst || !isCalm(state)) return treeTimes.announceMin;
-  const doublings = state.quietRounds - quietRoundsMin;
-  return Math.min(treeTimes.announceMax, treeTimes.announceMin * 2 ** Math.min(doublings, 16));
+  return backOffMs(treeTimes.announceMin, state.quietRounds - quietRoundsMin, treeTimes.announceMax);
 }
 
 /** Both sides use the link, and neither gives it up. */

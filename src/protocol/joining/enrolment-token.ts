@@ -4,7 +4,7 @@
  */
 
 import { sha256Hex } from '../crypto/hash.ts';
-import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 import { decodeHex, encodeHex } from '../encoding/hex.ts';
 import { inviteCharactersMax, pastedCharactersMax } from '../limits.ts';
 import type { Result } from '../types.ts';

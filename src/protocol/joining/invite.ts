@@ -4,7 +4,7 @@ import { sha256Hex } from '../crypto/hash.ts';
 import { fingerprintOfKey, publicKeyRefusal, shortFingerprint } from '../crypto/keys.ts';
 import { parseAddress } from '../dialling/address.ts';
 import { normalisePeerAddress, parseNamedAddress, peerAddressProblem } from '../dialling/named-address.ts';
-import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { printable } from '../encoding/printable.ts';
 import { isObject, parseStrictJson } from '../encoding/strict-json.ts';

@@ -10,7 +10,7 @@
  * - A report is true without its attachments, which an earlier release drops: its own fields then say that they are cut.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
-import { encodeBase64url } from '../encoding/base64url.ts';
+import { encodeBase64url } from '../encoding/base64.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { chunkCharactersMax, reportChunksMax } from '../limits.ts';

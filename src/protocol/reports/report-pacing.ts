@@ -7,6 +7,7 @@
  *
  * What must always hold: while a report is due, the timer `report` runs, or a burst holds the report back for `burstMax` at most.
  */
+import { backOffMs } from '../back-off.ts';
 import { travelMsMax } from './member-losses.ts';
 import { leaderLinkOf, ranksOf } from './next-hop.ts';
 import { isLeading, RelayPart } from './relay-part.ts';
@@ -95,7 +96,7 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
     else {
       this.state.due = null;
       this.outputs.push({ do: 'make-report', isForced: due === 'publish' });
-      this.state.restMs = due === 'publish' ? this.#shortRest() : Math.min(pacingTimes.restMax, restMs * 2);
+      this.state.restMs = due === 'publish' ? this.#shortRest() : backOffMs(restMs, 1, pacingTimes.restMax);
       this.wait('report', this.state.restMs);
       return true;
     }

@@ -2,6 +2,7 @@
  * The grove params that a member's apps follow. A report names a param by a digest of five characters. The attachment `params` has
  * them app by app, and changes only with a definition or a mapping.
  */
+import { encodeBase64url } from '../encoding/base64.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import type { Json } from '../types.ts';
 import { attachmentReader, type ReportFields, slicesOf } from './report-attachments.ts';
@@ -74,12 +75,10 @@ export function nameDigests(names: readonly string[] = []): string {
   return names.map(nameDigest).join('');
 }
 
-const digestAlphabet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
-
 /** The upper 30 bits of the name's FNV-1a hash, in base64url. Some 250 digests fit a report, and only 20 long names. */
 export function nameDigest(name: string): string {
   let hash = 0x81_1c_9d_c5;
   for (let index = 0; index < name.length; index += 1)
     hash = Math.imul(hash ^ name.charCodeAt(index), 0x01_00_01_93);
-  return [26, 20, 14, 8, 2].map((shift) => digestAlphabet[(hash >>> shift) & 63]).join('');
+  return encodeBase64url(Uint8Array.of(hash >>> 24, hash >>> 16, hash >>> 8, hash)).slice(0, 5);
 }

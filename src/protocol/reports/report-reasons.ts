@@ -3,7 +3,7 @@
  * about a site than they should know. The seal names the author and the app, so no member can pass off another's reason as its own.
  */
 import { type Agree, hpkeOpen, hpkeSeal, montgomeryOf, type Sealing } from '../crypto/hpke.ts';
-import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
 import type { ListedApp } from './report-apps.ts';

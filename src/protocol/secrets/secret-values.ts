@@ -11,7 +11,7 @@ import { concatBytes } from '@noble/hashes/utils.js';
 import { assert } from '../assert.ts';
 import { type Agree, hpkeKeyBytes, hpkeOpen, hpkeSeal, type Sealing } from '../crypto/hpke.ts';
 import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
-import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { decodeHex } from '../encoding/hex.ts';
 import { membersMax } from '../limits.ts';

@@ -1,6 +1,6 @@
 /** Public keys as OpenSSH writes them. */
 import { sha256 } from '@noble/hashes/sha2.js';
-import { decodeBase64url, encodeBase64url } from '../encoding/base64url.ts';
+import { decodeBase64, encodeBase64 } from '../encoding/base64.ts';
 
 /** How many strings a public key of each type consists of. The count shows a key that was cut short. */
 const stringsOfKeyType = new Map([
@@ -29,12 +29,7 @@ export function fingerprintOfSshKey(type: string, base64: string): string | null
 
 /** As `ssh-keygen -l` prints it. */
 export function sshFingerprint(key: Uint8Array): string {
-  return `SHA256:${encodeBase64url(sha256(key)).replaceAll('-', '+').replaceAll('_', '/')}`;
-}
-
-export function decodeBase64(text: string): Uint8Array | null {
-  if (text.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(text)) return null;
-  return decodeBase64url(text.replaceAll('=', '').replaceAll('+', '-').replaceAll('/', '_'));
+  return `SHA256:${encodeBase64(sha256(key)).replace('=', '')}`;
 }
 
 /** Up to `count` strings of SSH's encoding (RFC 4251, section 5): four bytes of length, then the content. */

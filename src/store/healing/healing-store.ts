@@ -11,7 +11,7 @@ import { dropPageCache } from '../../files/index.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import type { StoreCare, StoreCondition, StoreNews } from '../../ports/store-care.ts';
-import { errorText, formatTimestamp } from '../../protocol/index.ts';
+import { backOffMs, errorText, formatTimestamp } from '../../protocol/index.ts';
 import { findDamage } from '../copy-database.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
@@ -181,7 +181,7 @@ export class HealingStore implements StoreCare {
   readonly reopen = (): void => {
     const nowMs = this.#options.clock.monotonicMs();
     const isAgain = nowMs - this.#reopenedMs < 2 * reopenPauseMsMax;
-    this.#reopenPauseMs = isAgain ? Math.min(reopenPauseMsMax, 2 * this.#reopenPauseMs) : reopenPauseMsMin;
+    this.#reopenPauseMs = isAgain ? backOffMs(this.#reopenPauseMs, 1, reopenPauseMsMax) : reopenPauseMsMin;
     this.#reopenedMs = nowMs;
     const { store, lock } = this.#opened;
     this.#guarded(() => store.close());

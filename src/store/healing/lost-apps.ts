@@ -10,7 +10,7 @@ import type { AppStore } from '../../ports/app-store.ts';
 import type { GroveStore } from '../../ports/store.ts';
 import type { Healing, RecordedApp } from '../../ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../../protocol/index.ts';
-import { createLocalApps, digestOf, hashOf, type RecordedApps, recordedApp } from './recorded-apps.ts';
+import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
 
 /** Adds what the record lacks from the rows of a damaged database. */
 export function completedFrom(saved: AppStore, record: RecordedApps): Required<RecordedApps> {
@@ -121,7 +121,7 @@ function isMissed(apps: AppStore, saved: AppStore, { app, param }: LostPart): bo
 function savedValue(saved: AppStore, app: string, param: string, hash: string) {
   const row = saved.app(app);
   const kept = row && recordedApp(saved, row).values.find(({ name }) => name === param)?.kept;
-  return typeof kept === 'object' && hashOf(kept) === hash ? kept : null;
+  return typeof kept === 'object' && shortHashOf(kept) === hash ? kept : null;
 }
 
 function withoutDefinition({ apps, definitions }: RecordedApps): readonly RecordedApp[] {

@@ -5,7 +5,6 @@
  * rename and within its last block, a write needs no room and touches no directory. Only the blocks that differ are written, so the
  * parts that are long and seldom change come first: long values, each once and by its hash, and the definitions of apps.
  */
-import { createHash } from 'node:crypto';
 import {
   closeSync,
   constants,
@@ -19,11 +18,11 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { readBytesUpTo, syncDirectory } from '../../files/index.ts';
+import { hashOf, readBytesUpTo, syncDirectory } from '../../files/index.ts';
 import type { RecordedValue } from '../../ports/store-care.ts';
 import { StoreError, withRereads, wrapErrors } from '../store-error.ts';
 import { hasLocalState, type NodeRecord } from './node-record.ts';
-import { hashOf } from './recorded-apps.ts';
+import { shortHashOf } from './recorded-apps.ts';
 
 export const recordFiles = ['record.1', 'record.2'] as const;
 
@@ -99,7 +98,7 @@ function encode({ node, ...rest }: StoredRecord): string {
   const longValues: LongValues = {};
   const shortened = mapValues(node, (kept) => {
     if (JSON.stringify(kept).length <= blockBytes) return kept;
-    const hash = hashOf(kept);
+    const hash = shortHashOf(kept);
     longValues[hash] = kept;
     return hash;
   });
@@ -158,5 +157,5 @@ function jsonIn(copy: Buffer): string | null {
 }
 
 function headOf(json: string): string {
-  return `${format} ${createHash('sha256').update(json).digest('hex')}`;
+  return `${format} ${hashOf(json)}`;
 }

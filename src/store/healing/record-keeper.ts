@@ -10,8 +10,10 @@
  * What must always hold: the record is never ahead of the database on the disk, never behind the files of an app, and no write to the
  * disk happens in the turn of the event loop that carries a payload.
  */
+
 import type { Clock } from '../../ports/clock.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
+import { backOffMs } from '../../protocol/index.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
 import { StoreError, toStoreError, withRereads } from '../store-error.ts';
@@ -236,7 +238,7 @@ export class RecordKeeper {
       this.failure = error.message;
       this.#onDisk = '';
       this.#lookIn(this.#retryMs);
-      this.#retryMs = Math.min(retryMsMax, 2 * this.#retryMs);
+      this.#retryMs = backOffMs(this.#retryMs, 1, retryMsMax);
       failed(error);
     });
     return this.#writing;

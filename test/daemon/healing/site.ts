@@ -16,7 +16,7 @@ import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
 import type { RecordedValue } from '../../../src/ports/store-care.ts';
 import { writeRecord } from '../../../src/store/healing/record-files.ts';
-import { hashOf } from '../../../src/store/healing/recorded-apps.ts';
+import { shortHashOf } from '../../../src/store/healing/recorded-apps.ts';
 import { readRecord } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../apps/fixture.ts';
 import { makeSigningKey } from '../../apps/signing-key.ts';
@@ -155,7 +155,7 @@ export function forgetDefinitions(dataDir: string): Promise<void> {
 /** Leaves only the hash of this param's value, as 0.4.0 does beyond 64 KiB. */
 export function forgetValue(dataDir: string, param: string): Promise<void> {
   const forget = (value: RecordedValue) =>
-    value.name === param ? { ...value, kept: hashOf(value.kept) } : value;
+    value.name === param ? { ...value, kept: shortHashOf(value.kept) } : value;
   return editRecord(dataDir, (name, value) =>
     name === 'values' && Array.isArray(value) ? value.map(forget) : value,
   );

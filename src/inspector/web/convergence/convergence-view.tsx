@@ -6,7 +6,7 @@ import { about, members, nameOf } from '../data/node.ts';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { Section } from '../parts/section.tsx';
 import { clockText } from '../parts/time.tsx';
-import { delaysOf, durationWords, type PublishDelays } from './delays.ts';
+import { delaysOf, delayWords, type PublishDelays } from './delays.ts';
 import { Plot } from './plot.tsx';
 
 const rowsShown = 12;
@@ -81,11 +81,11 @@ function DelayTable({
               </td>
               {nodes.map((fingerprint) => (
                 <td key={fingerprint} data-label={nameOf(fingerprint)} class="tabular">
-                  {durationWords(delays.get(fingerprint))}
+                  {delayWords(delays.get(fingerprint))}
                 </td>
               ))}
               <td data-label="Slowest" class="tabular">
-                {durationWords(slowestMs)}
+                {delayWords(slowestMs)}
               </td>
             </tr>
           ))}

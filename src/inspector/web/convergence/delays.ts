@@ -1,4 +1,5 @@
 /** Converts the times at which nodes had a version into delays after the first of them. */
+import { spanText } from '../../../text/index.ts';
 import type { Publish } from '../../contract.ts';
 import { about } from '../data/node.ts';
 
@@ -21,8 +22,6 @@ export function delaysOf({ seq, at, reached }: Publish): PublishDelays {
   return { seq, firstAt, delays, slowestMs: delays.size < 2 ? undefined : Math.max(...delays.values()) };
 }
 
-export function durationWords(ms: number | undefined): string {
-  if (ms === undefined) return '–';
-  if (ms < 1_000) return `${Math.round(ms)} ms`;
-  return ms < 60_000 ? `${(ms / 1_000).toFixed(1)} s` : `${Math.round(ms / 60_000)} min`;
+export function delayWords(ms: number | undefined): string {
+  return ms === undefined ? '–' : spanText(ms, 'fine');
 }

@@ -4,7 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { theme } from '../app/theme.ts';
 import { nameOf } from '../data/node.ts';
-import { durationWords, type PublishDelays } from './delays.ts';
+import { delayWords, type PublishDelays } from './delays.ts';
 
 interface PlotProps {
   readonly list: readonly PublishDelays[];
@@ -52,9 +52,7 @@ export function Plot({ list, nodes, own }: PlotProps) {
 
   const last = list.at(-1);
   const slowest =
-    last?.slowestMs === undefined
-      ? 'no other node yet'
-      : `slowest node after ${durationWords(last.slowestMs)}`;
+    last?.slowestMs === undefined ? 'no other node yet' : `slowest node after ${delayWords(last.slowestMs)}`;
   const label = last === undefined ? '' : `Newest: version ${last.seq}, ${slowest}.`;
   return (
     <div
@@ -112,7 +110,7 @@ function optionsOf(names: readonly string[], parent: HTMLElement): uPlot.Options
           ...grid,
           filter: (_plot: uPlot, ticks: number[]) => ticks.map((ms) => (isDecade(ms) ? ms : null)),
         },
-        values: (_plot, ticks) => ticks.map((ms) => (ms === null ? '' : durationWords(ms))),
+        values: (_plot, ticks) => ticks.map((ms) => (ms === null ? '' : delayWords(ms))),
       },
     ],
     series: [
@@ -125,7 +123,7 @@ function optionsOf(names: readonly string[], parent: HTMLElement): uPlot.Options
           width: 1.25,
           points: { show: true, size: 7, fill: stroke },
           value: (_plot: uPlot, ms: number | null) =>
-            ms === null ? '–' : ms <= floorMs ? 'first' : durationWords(ms),
+            ms === null ? '–' : ms <= floorMs ? 'first' : delayWords(ms),
         };
       }),
     ],

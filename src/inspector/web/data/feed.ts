@@ -2,7 +2,9 @@
  * The one WebSocket to the node. Views subscribe to channels while they are shown; a hidden page keeps only its queries.
  * A lost connection is made again, slower each time.
  */
+
 import { signal } from '@preact/signals';
+import { backOffMs } from '../../../protocol/index.ts';
 import { type FeedChannel, type FeedFrame, type FeedRequest, feedCloseCodes } from '../../contract.ts';
 
 import { askAbout } from './request.ts';
@@ -128,7 +130,7 @@ async function goOnOrEnd(wasEnded: boolean): Promise<void> {
   failures += 1;
   refusals = answer.ok ? refusals + 1 : 0;
   if (!wasEnded) feedState.value = refusals >= refusalsMax ? 'refused' : 'lost';
-  setTimeout(connect, Math.min(retryMsMax, 125 * 2 ** failures));
+  setTimeout(connect, backOffMs(125, failures, retryMsMax));
 }
 
 function begin(): void {

@@ -1,4 +1,5 @@
 /** This node: what it is, who leads its grove now and next, its apps, and what happened on it. */
+import { spanText } from '../../../text/index.ts';
 import '../styles/node.css';
 import type { ComponentChildren } from 'preact';
 import { addressOf } from '../app/route.ts';
@@ -11,7 +12,6 @@ import { Problems } from '../overview/problems.tsx';
 import { ShortHex } from '../parts/copy.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
-import { durationText } from '../parts/time.tsx';
 import { View } from '../parts/view.tsx';
 import { Activity } from './activity.tsx';
 import { Leaders } from './leaders.tsx';
@@ -50,7 +50,7 @@ function Facts({ server }: { readonly server: ServerStatus }) {
       </header>
       <dl class="details">
         <Fact name="Program">
-          Grove {version} on {hostname}, up {durationText(uptime_secs * 1_000)}
+          Grove {version} on {hostname}, up {spanText(uptime_secs * 1_000, 'fine')}
         </Fact>
         <Fact name="Fingerprint">
           <ShortHex hex={grove.own_fp} what="this node's fingerprint" />

@@ -1,11 +1,11 @@
 /** Relative times, updated by one timer for the whole page. */
+
 import { signal } from '@preact/signals';
+import { spanText } from '../../../text/index.ts';
 import { clockOffset } from '../data/feed.ts';
 
 const second = 1_000;
 const minute = 60 * second;
-const hour = 60 * minute;
-const day = 24 * hour;
 
 /** The server's time, moved on every few seconds: often enough for `a minute ago`. */
 export const now = signal(Date.now());
@@ -18,18 +18,7 @@ export function serverNow(): number {
 }
 
 export function agoText(ms: number): string {
-  if (ms < 10 * second) return 'just now';
-  if (ms < minute) return `${Math.floor(ms / second)} s ago`;
-  if (ms < hour) return `${Math.floor(ms / minute)} min ago`;
-  if (ms < day) return `${Math.floor(ms / hour)} h ago`;
-  return `${Math.floor(ms / day)} d ago`;
-}
-
-export function durationText(ms: number): string {
-  if (ms < minute) return `${Math.floor(ms / second)} s`;
-  if (ms < hour) return `${Math.floor(ms / minute)} min`;
-  if (ms < day) return `${Math.floor(ms / hour)} h ${Math.floor((ms % hour) / minute)} min`;
-  return `${Math.floor(ms / day)} d ${Math.floor((ms % day) / hour)} h`;
+  return ms < 10 * second ? 'just now' : `${spanText(ms, ms < minute ? 'fine' : 'rough')} ago`;
 }
 
 /** Less than this is no moment of our time, but counted from the beginning of a simulated world. */
@@ -70,7 +59,7 @@ export function Age({ since }: { readonly since: number }) {
     <>
       This is the state at {clockText(since).slice(0, 8)}
       {/* A screen reader would read every new age aloud. */}
-      <span aria-live="off">, {durationText(Math.max(0, ms))} ago</span>.
+      <span aria-live="off">, {spanText(Math.floor(ms / second) * second, 'fine')} ago</span>.
     </>
   );
 }

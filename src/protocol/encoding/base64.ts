@@ -1,0 +1,15 @@
+/** Base64 with padding, and base64url without it (RFC 4648, sections 4 and 5). A decoder returns null for a text that its encoder would not write. */
+import { base64, base64urlnopad } from '@scure/base';
+
+export const encodeBase64 = (bytes: Uint8Array): string => base64.encode(bytes);
+export const decodeBase64 = (text: string): Uint8Array | null => decodeOrNull(base64, text);
+export const encodeBase64url = (bytes: Uint8Array): string => base64urlnopad.encode(bytes);
+export const decodeBase64url = (text: string): Uint8Array | null => decodeOrNull(base64urlnopad, text);
+
+function decodeOrNull(coder: typeof base64, text: string): Uint8Array | null {
+  try {
+    return coder.decode(text);
+  } catch {
+    return null;
+  }
+}
