@@ -219,7 +219,7 @@ export function failedApps(
     return {
       ...how,
       count: Math.max(1, attempts - Number(running.has(app))),
-      ...undeliveredParams(apps, app),
+      ...undeliveredParams(apps, app, step),
       ...(step === 'undo' && isFirstUndo(apps, app) && { is_first_undo: true as const }),
     };
   });
@@ -238,14 +238,18 @@ function triesOf(row: AppRow | null): Pick<AppTrouble, 'count'> {
 }
 
 /** The grove params whose current values the app has not yet applied successfully, the longest waiting first. */
-function undeliveredParams(apps: AppStore, app: string): Pick<AppTrouble, 'params'> {
+function undeliveredParams(apps: AppStore, app: string, step: string | null): Pick<AppTrouble, 'params'> {
   const followed = new Map(apps.mappingsOf(app).map(({ appParam, groveParam }) => [appParam, groveParam]));
   const params = apps
     .values(app)
     .filter(({ value, toldValue: appliedValue }) => value !== appliedValue)
     .sort((left, right) => left.generation - right.generation)
     .flatMap(({ name }) => followed.get(name) ?? []);
-  const named = withDefinition(apps, app, params);
+  // g[impl change.later-values]
+  // Behind the failing `prepare` of a release, the app does not even take its values.
+  const isBlocked = step === 'prepare' && withDefinition(apps, app, []).length > 0;
+  const waiting = isBlocked ? apps.pendingOf(app).map(({ groveParam }) => groveParam) : [];
+  const named = withDefinition(apps, app, [...new Set([...params, ...waiting])]);
   return named.length === 0 ? {} : { params: named };
 }
 

@@ -104,7 +104,7 @@ function entrySchema() {
         .nullable(),
     }),
   );
-  const fileSet = z.object({ values, files }).optional();
+  const fileSet = z.object({ values, files, lacksCopies: z.literal(true).optional() }).optional();
   return z.object({
     phase: z.enum(['replacing', 'placed', 'undone']),
     earlier: files,
