@@ -16,8 +16,8 @@ export interface Spread {
   readonly hops: Uint16Array;
   /** Payload lines received, by all nodes. */
   copies: number;
-  /** Number of nodes that had to receive the payload. */
-  readonly expected: number;
+  /** The nodes that had to receive the payload: those that ran when it was published. */
+  readonly expected: ReadonlySet<number>;
   /** Virtual time at which the leader had a report of the version from every member; NaN before. */
   reportedAt: number;
 }
@@ -53,7 +53,11 @@ export class SpreadBook {
     return this.#spreads.get(seq);
   }
 
-  published(seq: number, at: { readonly asked: number; readonly stored: number }, expected: number): void {
+  published(
+    seq: number,
+    at: { readonly asked: number; readonly stored: number },
+    expected: ReadonlySet<number>,
+  ): void {
     if (this.#spreads.has(seq)) return;
     this.#spreads.set(seq, {
       seq,
@@ -73,7 +77,7 @@ export class SpreadBook {
       if (!Number.isNaN(spread.reportedAt)) continue;
       let reached = 1;
       for (const [seq, members] of membersBySeq) if (seq >= spread.seq) reached += members;
-      if (reached >= spread.expected) spread.reportedAt = at;
+      if (reached >= spread.expected.size) spread.reportedAt = at;
     }
   }
 
@@ -92,8 +96,11 @@ export class SpreadBook {
 }
 
 export function spreadTimes(spread: Spread): SpreadTimes {
-  const { seq, appliedAt, publishedAt, expected, hops, copies } = spread;
-  const times = [...appliedAt].filter((at) => !Number.isNaN(at)).sort((left, right) => left - right);
+  const { seq, appliedAt, publishedAt, hops, copies } = spread;
+  const expected = spread.expected.size;
+  const times = [...appliedAt]
+    .filter((at, node) => spread.expected.has(node) && !Number.isNaN(at))
+    .sort((left, right) => left - right);
   const after = (count: number) => {
     const at = times[count - 1];
     return at === undefined ? null : rounded(Math.max(0, at - publishedAt));
