@@ -9,6 +9,8 @@ import { safe } from './output.ts';
 
 // w[impl ctl.page-restart]
 export class PageConnection {
+  /** The message of the failure that has ended the page. */
+  endedBy: string | null = null;
   readonly #context: CommandContext;
   readonly #refused: (error: Error) => void;
   #client: Promise<OperatorClient> | null = null;
@@ -18,7 +20,11 @@ export class PageConnection {
   /** `refused` is called with a failure that waiting does not fix: a revoked key, or another node at the address. */
   constructor(context: CommandContext, refused: (error: Error) => void) {
     this.#context = context;
-    this.#refused = refused;
+    this.#refused = (error) => {
+      this.endedBy ??= error.message;
+      this.close();
+      refused(error);
+    };
   }
 
   /** Throws `OperatorError` or `CtlError`. */

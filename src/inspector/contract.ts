@@ -213,7 +213,7 @@ export interface EventGap {
 
 /** One running actor. */
 export interface ActorRecord {
-  /** Unique in this process, never used again. */
+  /** Unique in this process, never used again. The next process gives the same ids to other actors. */
   readonly id: string;
   /** Readable, unique among its siblings at a time: `applier`, `peer.3`, `wire`. */
   readonly name: string;
@@ -242,6 +242,8 @@ export interface Past {
   readonly records: readonly (MachineRecord | (RecordBase & { readonly kind: 'gap' }))[];
   /** The actors that the records name, as each was first seen. Some have ended. */
   readonly actors: readonly ActorRecord[];
+  /** When the node began to record, and the newest failures that its event log has from before. Absent from 0.13.0. */
+  readonly beginning?: { readonly at: number; readonly failures: readonly EventRecord[] };
 }
 
 interface RecordBase {
@@ -439,7 +441,7 @@ export interface GroveStanding {
     readonly text: string;
     readonly author: string | null;
   }[];
-  /** The newest version that changed params; null when no recent version changed a param. */
+  /** The newest version that changed params; null when there is no recent one, or its undo would be refused. */
   readonly change: number | null;
   /** On the leader: the trial that runs, or that the newest version ended. */
   readonly trial: Pick<TrialStatus, 'id' | 'state' | 'verdict' | 'text'> | null;

@@ -9,13 +9,15 @@ import type { Json } from '../protocol/types.ts';
 import { openDoor } from './door.ts';
 import type { InspectorLog } from './inspected-node.ts';
 import { isPageMethod } from './read-only.ts';
-import { NodeUnreachable, type RemoteNode, type Subject } from './subject.ts';
+import { NodeUnreachable, PageEnded, type RemoteNode, type Subject } from './subject.ts';
 
 /** Each function rejects when the node cannot be reached. */
 export interface OperatedNode extends Pick<RemoteNode, 'openFeed'> {
   request(method: string, params?: { readonly [name: string]: Json }): Promise<MethodOutcome>;
   /** The archive for a bug report. */
   bundle(): Promise<Uint8Array>;
+  /** Why the node will never answer this page again; null while it may. */
+  endedBy?(): string | null;
 }
 
 export interface RemotePageOptions {
@@ -64,6 +66,8 @@ export async function serveRemotePage({ node, port, clock, log }: RemotePageOpti
 
 /** Asked anew each time, because the node may have been upgraded, or the key given another role. */
 async function describe(node: OperatedNode): ReturnType<RemoteNode['describe']> {
+  const ended = node.endedBy?.() ?? null;
+  if (ended !== null) throw new PageEnded(ended);
   const [status, caller] = await Promise.all([read(node, '/server/status'), read(node, '/server/caller')]);
   const { version, hostname, spki_fingerprint: fingerprint } = status;
   const { role, actor, user, methods } = caller;

@@ -16,7 +16,7 @@ import { answerMonitoring, monitoringPaths } from './monitoring.ts';
 import { isPageMethod, methodsHere } from './read-only.ts';
 import { declaredBytes, readBody } from './request-body.ts';
 import { answerCompressed, answerJson, answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
-import { NodeUnreachable, type Subject } from './subject.ts';
+import { NodeUnreachable, PageEnded, type Subject } from './subject.ts';
 
 export interface RouteParts {
   readonly subject: Subject;
@@ -41,6 +41,7 @@ export function createRoutes(parts: RouteParts): { readonly handle: RequestListe
       const [path = '/', query = ''] = (request.url ?? '/').split('?', 2);
       const call = { parts, request, response, path, query: new URLSearchParams(query) };
       serve(call).catch((error: unknown) => {
+        if (error instanceof PageEnded) return refuseRequest(response, 403, error.message, 'page_ended');
         if (error instanceof NodeUnreachable)
           return refuseRequest(response, 502, error.message, 'unreachable');
         parts.log.error({ err: error, path: printable(path, 128) }, 'a request of the inspector failed');

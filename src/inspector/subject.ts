@@ -27,3 +27,6 @@ export interface RemoteNode {
 }
 
 export class NodeUnreachable extends Error {}
+
+/** The node has answered with a refusal that waiting does not end, such as that of a revoked key. */
+export class PageEnded extends NodeUnreachable {}

@@ -138,6 +138,15 @@ describe('the page over a trace', () => {
       await page.locator('[data-chart="peer"] [data-state="linked"].active').waitFor();
       expect(await page.locator('nav[aria-label="Views"]').count()).toBe(0);
       expect(await page.getByText('Trace of a simulation').count()).toBe(1);
+
+      await page.locator('[data-actor="applier"]').click();
+      await page.getByLabel('Moment').press('ArrowLeft');
+      await page.getByRole('button', { name: 'Resume', exact: true }).waitFor();
+      const moment = await page.locator('.moment').textContent();
+      await page.reload();
+      await page.locator('[data-chart="applier"]').waitFor();
+      await expect.poll(() => page.locator('.moment').textContent()).toBe(moment);
+      await page.getByRole('button', { name: 'Resume', exact: true }).waitFor();
     } finally {
       // A page that still loads a font would complain of the closed server.
       await browser.closePages();

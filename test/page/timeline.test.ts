@@ -388,6 +388,30 @@ describe('a trace', () => {
     expect(model.rows.map(({ label }) => label)).toEqual(['break-links']);
   });
 
+  // w[verify view.causes]
+  it('counts a refusal once, and marks crashes and partitions', () => {
+    const lines = [
+      { node: 'n0', event: 'payload-rejected', detail: 'peer_fp=n1 reason=signature_invalid' },
+      { node: 'n0', event: 'sent', peer: 'n1', detail: 'abort "signature_invalid"' },
+      {
+        node: 'n1',
+        event: 'state',
+        actor: 'peer.o1(n0)',
+        detail: 'abort',
+        before: 'linked',
+        after: 'closing',
+        from: 'wire',
+      },
+      { node: 'world', event: 'partition', detail: 'parts=[[0]]' },
+      { node: 'n1', event: 'crashed', detail: '' },
+    ].map((line, at) => JSON.stringify({ at, ...line }));
+    const model = new SequenceRows(readTrace(lines.join('\n'), 'a', machines).timeline, openFilter);
+    model.update();
+    const failures = model.rows.filter(({ subject }) => subject === 'failure').map(({ label }) => label);
+    expect(failures).toEqual(['abort', 'abort', 'partition parts=[[0]]', 'crashed']);
+    expect(model.counts.get('failure')).toBe(3);
+  });
+
   // w[verify view.trace]
   it('reads a trace file with unknown lines in it', () => {
     const text = [

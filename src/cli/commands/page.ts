@@ -1,4 +1,5 @@
 /** `page`: serves the page of any node that the user's key may operate, on this machine. */
+import { setTimeout as delay } from 'node:timers/promises';
 import { type Command, InvalidArgumentError } from 'commander';
 import { packageVersion } from '../../operator/index.ts';
 import type { Clock } from '../../ports/index.ts';
@@ -21,6 +22,9 @@ export function addPageCommand(program: Command, run: Run): void {
 interface PageOptions {
   readonly port?: number;
 }
+
+/** An open page asks within this time why its feed has ended, and so learns that its key was revoked. */
+const lastWordsMs = 3_000;
 
 // w[impl ctl.page]
 async function page(context: CommandContext, { port = 0 }: PageOptions): Promise<void> {
@@ -46,6 +50,7 @@ async function page(context: CommandContext, { port = 0 }: PageOptions): Promise
     if (version !== packageVersion())
       output.note(`The node runs Grove ${safe(version)}, and the page is that of ${packageVersion()}.`);
     const failure = await ended;
+    if (failure !== null) await delay(lastWordsMs);
     await close();
     if (failure !== null) throw failure;
   } finally {
@@ -65,6 +70,7 @@ async function serve(context: CommandContext, connection: PageConnection, port: 
       node: {
         request: async (method, params) => (await connection.client()).request(method, params),
         openFeed: async () => (await connection.client()).openFeed(),
+        endedBy: () => connection.endedBy,
         bundle: async () => {
           await connection.client();
           return (await collectBundle(context)).bytes;

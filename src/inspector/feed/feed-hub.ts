@@ -7,13 +7,22 @@ import type { InspectionEvent } from 'xstate';
 import { withSender } from '../../../machines/index.ts';
 import type { NodeControl } from '../../operator/index.ts';
 import type { Clock, EventDelivery } from '../../ports/index.ts';
-import type { ActorContext, ActorRecord, EventGap, EventRecord, ReachedMark } from '../contract.ts';
+import {
+  type ActorContext,
+  type ActorRecord,
+  type EventGap,
+  type EventRecord,
+  newestEventsMax,
+  type Past,
+  type ReachedMark,
+} from '../contract.ts';
 import { batchMs } from '../limits.ts';
 import type { Rounds } from '../queries/rounds.ts';
 import { actorsBelow, type InspectedActor, recordOf } from './actors.ts';
 import { Convergence } from './convergence.ts';
 import { FlightRecorder, type Inspectable } from './flight-recorder.ts';
 import { gossipOf } from './gossip.ts';
+import { isLoggedFailure } from './logged-failures.ts';
 import { contextOf } from './records.ts';
 
 export interface FeedHubOptions {
@@ -48,10 +57,13 @@ export class FeedHub {
   #timer: unknown = null;
   #frame: { readonly from: number; readonly to: number; readonly text: Buffer } | null = null;
   #reading = 0;
+  readonly #began: { readonly at: number; readonly afterEvent: string };
+  #failuresBefore: readonly EventRecord[] | null = null;
 
   constructor(options: FeedHubOptions) {
     this.#options = options;
     this.rounds = options.rounds;
+    this.#began = { at: this.now(), afterEvent: options.control.newestEvent() };
     this.root = options.supervisor as InspectedActor;
     this.convergence = new Convergence(options.fingerprint, () => this.now());
     const status = options.control.status();
@@ -141,6 +153,25 @@ export class FeedHub {
 
   eventRecord(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): EventRecord | EventGap {
     return eventRecordOf(delivery);
+  }
+
+  // w[impl view.past]
+  past(): Past {
+    this.#failuresBefore ??= this.#readFailuresBefore();
+    return { ...this.recorder.past(), beginning: { at: this.#began.at, failures: this.#failuresBefore } };
+  }
+
+  /** The log delivers its stored events before `subscribe` returns. */
+  #readFailuresBefore(): readonly EventRecord[] {
+    const failures: EventRecord[] = [];
+    this.subscribeEvents('', (delivery) => {
+      if (delivery.kind !== 'event') return true;
+      if (delivery.event.id > this.#began.afterEvent) return false;
+      const record = eventRecordOf(delivery);
+      if ('id' in record && isLoggedFailure(record.type, record.data)) failures.push(record);
+      return true;
+    }).close();
+    return failures.slice(-newestEventsMax);
   }
 
   actors(): readonly ActorRecord[] {

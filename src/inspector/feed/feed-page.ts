@@ -214,7 +214,7 @@ export class FeedPage implements FeedReader {
     const isFull = this.#socket.bufferedAmount > waitingBytesMax;
     const gap: Past = { records: [{ kind: 'gap', at: now }], actors: [] };
     const past = () =>
-      isFull ? { past: gap } : { last_publish: recorder.lastPublish(), past: recorder.past() };
+      isFull ? { past: gap } : { last_publish: recorder.lastPublish(), past: this.#hub.past() };
     this.#send({ type: 'actors', now, next, actors: this.#hub.actors(), ...(lost === 0 && past()) });
     if (lost > 0) this.#send({ type: 'records', now, first: next, lost, records: [] });
     this.#changed = new Set(this.#watched);

@@ -1,7 +1,7 @@
 /** The frame of the page: the header, the view that the address names, the strip, and the open dialog. */
 import type { ComponentType } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { feedState } from '../data/feed.ts';
+import { feedState, pageEnd } from '../data/feed.ts';
 import { about, aboutRefusal, ownName, status } from '../data/node.ts';
 import { isDelayed, silentSince } from '../data/query.ts';
 import { openDialog } from '../grove/dialog-state.ts';
@@ -33,6 +33,7 @@ const sessionOver = { code: 'unauthorized', message: 'the session of this page i
 export function App() {
   const known = about.value;
   if (aboutRefusal.value !== null || known === null) return <Blocked refusal={aboutRefusal.value} />;
+  if (pageEnd.value !== null) return <Blocked refusal={pageEnd.value} />;
   if (feedState.value === 'session-over') return <Blocked refusal={sessionOver} />;
   const isTrace = known.mode === 'trace';
   const view = isTrace ? 'machines' : route.value.view;

@@ -4,11 +4,20 @@ import type { OperatorRefusal } from '../../contract.ts';
 import { feedState, reopenFeed } from '../data/feed.ts';
 import { loadAbout } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
-import { sentence } from '../parts/sentence.tsx';
+import { Sentence, sentence } from '../parts/sentence.tsx';
 
 export function Blocked({ refusal }: { readonly refusal: OperatorRefusal | null }) {
   if (refusal === null) return <p class="starting">Asking the node…</p>;
   const isSession = refusal.code === 'unauthorized';
+  if (refusal.code === 'page_ended')
+    return (
+      <main class="blocked">
+        <h1>The node refuses this page</h1>
+        <p>
+          <Sentence text={refusal.message} /> <code>seedling-ctl page</code> has ended.
+        </p>
+      </main>
+    );
   return (
     <main class="blocked">
       <h1>{isSession ? 'This page has no session' : 'The node does not answer'}</h1>

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { fetchText } from '../../../protocol/index.ts';
 import type { MethodName, RequestOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
-import { type App, appsQuery, can, type ShownApp } from '../data/node.ts';
+import { type App, appsQuery, can, refusesValue, type ShownApp } from '../data/node.ts';
 import { refresh } from '../data/query.ts';
 import { request } from '../data/request.ts';
 import { showDialog } from '../grove/dialog-state.ts';
@@ -65,7 +65,10 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
   const problem = app.last_error;
   const [isOpen, open] = useState(false);
   const details = isFew || isOpen ? shownApp(name) : null;
-  const { word, tone } = appState(app, details);
+  const { word, tone } =
+    app.state === 'idle' && refusesValue(name)
+      ? { word: 'refuses a value', tone: 'bad' }
+      : appState(app, details);
   return (
     <li>
       <div class="app">

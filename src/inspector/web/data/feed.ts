@@ -5,7 +5,13 @@
 
 import { signal } from '@preact/signals';
 import { backOffMs } from '../../../protocol/index.ts';
-import { type FeedChannel, type FeedFrame, type FeedRequest, feedCloseCodes } from '../../contract.ts';
+import {
+  type FeedChannel,
+  type FeedFrame,
+  type FeedRequest,
+  feedCloseCodes,
+  type OperatorRefusal,
+} from '../../contract.ts';
 
 import { askAbout } from './request.ts';
 
@@ -13,6 +19,8 @@ import { askAbout } from './request.ts';
 export type FeedState = 'off' | 'connecting' | 'live' | 'lost' | 'refused' | 'session-over' | 'too-many';
 
 export const feedState = signal<FeedState>('off');
+/** Why `seedling-ctl page` has ended for good. */
+export const pageEnd = signal<OperatorRefusal | null>(null);
 /** The server's clock minus this page's, in milliseconds. */
 export const clockOffset = signal(0);
 
@@ -123,6 +131,10 @@ function connect(): void {
 async function goOnOrEnd(wasEnded: boolean): Promise<void> {
   if (!wasEnded && feedState.value !== 'refused') feedState.value = 'lost';
   const answer = await askAbout(aboutMs);
+  if (!answer.ok && answer.refusal.code === 'page_ended') {
+    pageEnd.value = answer.refusal;
+    return;
+  }
   if (!answer.ok && answer.refusal.code === 'unauthorized') {
     feedState.value = 'session-over';
     return;

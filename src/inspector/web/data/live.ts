@@ -7,6 +7,12 @@ import { Timeline } from './timeline.ts';
 export const liveTimeline = new Timeline('this node, live', true);
 export const contexts = signal<ReadonlyMap<string, ActorContext>>(new Map());
 
+/** The next list of actors may be that of another process, also when the view was closed meanwhile. */
+let isNewConnection = false;
+onFrame(({ type }) => {
+  isNewConnection ||= type === 'hello';
+});
+
 export function followMachines(): () => void {
   const stops = [onFrame(takeFrame), subscribe('machines')];
   return () => {
@@ -15,6 +21,11 @@ export function followMachines(): () => void {
 }
 
 function takeFrame(frame: FeedFrame): void {
+  if (frame.type === 'actors' && isNewConnection) {
+    isNewConnection = false;
+    liveTimeline.retireActors();
+    contexts.value = new Map();
+  }
   if (frame.type === 'actors') liveTimeline.setActors(frame.actors, frame.past ?? pastOfOlderNode(frame));
   else if (frame.type === 'records') liveTimeline.add(frame.records, frame.lost, frame.now);
   else if (frame.type === 'contexts') {

@@ -4,8 +4,8 @@ import { naturalOrder } from '../../../text/index.ts';
 import { type Timeline, type TimelineActor, valueText } from '../data/timeline.ts';
 import { serverNow } from '../parts/time.tsx';
 import { actorTitle } from './actor-names.ts';
-import { toneOf, toneTitles } from './meanings.ts';
-import { actorsAtCursor, selectedActor, showActor, useTimeline } from './selection.ts';
+import { toneTitles } from './meanings.ts';
+import { actorsAtCursor, selectedActor, showActor, toneOfActor, useTimeline } from './selection.ts';
 
 /** Actors younger than this are hidden, because short-lived ones would make the tree flicker. */
 const settledMs = 700;
@@ -73,7 +73,7 @@ function Branch({ actor, known }: BranchProps) {
     <li>
       <button
         type="button"
-        class={`actor ${machine === null ? 'plain-actor' : `is-${toneOf(value)}`}`}
+        class={`actor ${machine === null && value !== 'crashed' ? 'plain-actor' : `is-${toneOfActor(actor, value)}`}`}
         data-actor={actor.name}
         aria-pressed={selectedActor.value === id}
         onClick={() => showActor(actor)}

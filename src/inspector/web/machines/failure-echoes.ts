@@ -1,17 +1,26 @@
 /** A failure takes several rows as it passes from actor to actor. The legend counts the first, and this file finds the others. */
 import type { StepTaken } from '../../contract.ts';
-import type { TimelineEntry } from '../data/timeline.ts';
+import type { Timeline, TimelineEntry } from '../data/timeline.ts';
 import { isFailure, toneOf } from './meanings.ts';
 import { causeOf } from './row-words.ts';
 
 // w[impl view.causes]
 /** Returns a function that takes every record in order, and says whether it only passes on an earlier failure. */
-export function echoFinder(): (record: TimelineEntry['record']) => boolean {
+export function echoFinder({ isLive }: Timeline): (record: TimelineEntry['record']) => boolean {
   /** By actor. A step is recorded before the events that it sends. */
   const lastSteps = new Map<string | null, StepTaken>();
   /** Actors that have taken no step since a child's error. An actor that does not handle the error fails too. */
   const heardError = new Set<string | null>();
+  /** Of the event log: the apps whose last failure is a run. Its undo is no second failure. */
+  const failedRuns = new Set<unknown>();
   return (record) => {
+    if (record.kind === 'logged') {
+      const { type, data } = record.event;
+      const isUndoOfRun = type === 'AppRolledBack' && data.step !== 'confirm' && failedRuns.has(data.app);
+      if (type === 'OperationFinished') failedRuns.add(data.app);
+      else failedRuns.delete(data.app);
+      return isUndoOfRun;
+    }
     if (record.kind === 'lost') {
       lastSteps.clear();
       heardError.clear();
@@ -28,6 +37,8 @@ export function echoFinder(): (record: TimelineEntry['record']) => boolean {
         heardError.add(record.to);
         return heardError.delete(record.from);
       }
+      // A trace has an `abort` as the line between two nodes, and again where an actor hears it.
+      if (!isLive && record.event.type === 'abort') return record.to.includes('/');
       // A peer actor passes on the applier's refusal as an `abort`.
       const handled = lastSteps.get(record.from)?.event ?? '';
       return record.from !== record.to && (isFailure(handled) || handled === 'candidate.judged');

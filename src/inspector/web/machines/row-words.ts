@@ -21,6 +21,7 @@ export function rowWords(timeline: Timeline, record: TimelineEntry['record'], la
       return named(appOf(timeline, record.actor), needsCause ? `${label} (${causeOf(record)})` : label);
     }
     case 'lost':
+    case 'logged':
       return label;
     default:
       return named(appOf(timeline, record.kind === 'started' ? record.actor.id : record.actor), label);

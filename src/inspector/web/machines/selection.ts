@@ -5,8 +5,10 @@ import type { StateValue } from '../../contract.ts';
 import { addressOf, route } from '../app/route.ts';
 import { charts } from '../data/charts.ts';
 import { liveTimeline } from '../data/live.ts';
+import { refusesValue } from '../data/node.ts';
 import type { Timeline, TimelineActor } from '../data/timeline.ts';
 import { baseName } from './actor-names.ts';
+import { type Tone, toneOf } from './meanings.ts';
 import { openFilter } from './sequence-model.ts';
 
 /** `actors` and `details` have a screen of their own on a phone only. */
@@ -125,12 +127,23 @@ export function actorsAtCursor(shown: Timeline): readonly TimelineActor[] {
   const values = new Map<string, StateValue>();
   for (const { record } of shown.entries.slice(0, shown.indexOf(cursorN()) + 1))
     if (record.kind === 'step') values.set(record.actor, record.value);
+    else if (record.kind === 'event' && record.event.type === 'crashed') {
+      for (const { id, parent } of actors)
+        if (parent === record.to && values.has(id)) values.set(id, 'ended');
+      values.set(record.to, 'crashed');
+    } else if (record.kind === 'event' && record.event.type.startsWith('started ')) values.delete(record.to);
   return actors.map((actor) => {
     const value = values.get(actor.id) ?? null;
     const states = charts.value.find(({ name }) => name === actor.machine)?.compact.states;
     const isFinal = value === 'ended' || states?.some(({ path, kind }) => path === value && kind === 'final');
     return { ...actor, value, ended: isFinal ? 'done' : null };
   });
+}
+
+/** A value that an app refuses changes none of its states, so the node is asked for those. */
+export function toneOfActor({ name, machine }: TimelineActor, value: StateValue | null): Tone {
+  const isPresentApp = machine === 'app' && timeline.value.isLive && cursor.value === null;
+  return isPresentApp && refusesValue(name.slice('app.'.length)) ? 'bad' : toneOf(value);
 }
 
 /** Draws the component again after the timeline or the cursor changed, at most every so many milliseconds. */

@@ -104,7 +104,9 @@ export function SequenceView() {
             />
           ))}
         </ol>
-        {visible.length === 0 && <p class="empty">{model.rows.length === 0 ? nothingYet : ''}</p>}
+        {model.rows.every(({ kind }) => kind === 'lost') && (
+          <p class="empty">{wanted === openFilter ? nothingYet : 'No event matches the filter.'}</p>
+        )}
       </div>
       <Subjects counts={new Map(model.counts)} filter={filter} />
       <section
@@ -123,7 +125,7 @@ export function SequenceView() {
 }
 
 const nothingYet =
-  'Nothing has happened since the recording began. Publish a change, and see it pass from the request to the peers.';
+  'Only routine was recorded so far. Publish a change, and see it pass from the request to the peers.';
 
 function detailText(row: Row): string {
   return `${clockText(row.at)}  ${withLabels(JSON.stringify(detailOf(row), null, 1))}`;

@@ -10,10 +10,16 @@ import { fetchText } from '../data/request.ts';
 import { Icon } from '../parts/icon.tsx';
 import { sentence } from '../parts/sentence.tsx';
 import { isEvent, lastPublishOf, readTrace, traceBytesMax } from './read-trace.ts';
-import { lookAt, openTimeline, timeline } from './selection.ts';
+import { cursor, lookAt, openTimeline, timeline } from './selection.ts';
 
 /** A dragged file is over the view. */
 export const isDropping = signal(false);
+
+/** Names the open trace in the tab's storage. */
+let shownKey = '';
+addEventListener('pagehide', () => {
+  if (!timeline.value.isLive) sessionStorage.setItem(shownKey, JSON.stringify(cursor.value));
+});
 
 export async function openTraceFile(file: File): Promise<void> {
   if (file.size > traceBytesMax) {
@@ -46,8 +52,15 @@ async function openTrace(text: string, title: string): Promise<void> {
   const first = [...read.timeline.actors.values()].find(({ machine }) => machine !== null);
   const subject =
     read.timeline.entries.find((entry) => isEvent(entry, 'violation')) ?? lastPublishOf(read.timeline);
+  const key = `grove-trace ${title} ${text.length}`;
+  const kept = timeline.value.isLive ? sessionStorage.getItem(key) : null;
+  const address = location.hash;
   openTimeline(read.timeline, subject === undefined ? first : undefined);
-  if (subject !== undefined) lookAt(subject.n);
+  // After a reload the address still names the chart, and the tab has kept the moment.
+  if (kept !== null) location.hash = address;
+  const moment = kept === null ? subject?.n : (JSON.parse(kept) as number | null);
+  if (moment != null) lookAt(moment);
+  shownKey = key;
   const skipped = read.skipped === 0 ? '' : ` ${read.skipped} lines were not understood.`;
   notify(`${title}: ${read.lines - read.skipped} events of ${read.nodes.length} nodes.${skipped}`);
 }
