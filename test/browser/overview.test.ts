@@ -81,7 +81,7 @@ describe('the overview', () => {
     await strip.getByText('Version 5: 1 up to date, 1 fails').waitFor();
     await strip.getByRole('button', { name: 'Undo' }).click();
     await page.getByRole('dialog', { name: 'Undo version 4' }).waitFor();
-    await page.getByRole('dialog').getByRole('button', { name: 'Revert', exact: true }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Undo', exact: true }).click();
     await strip.getByText('Version 6: 2 up to date').waitFor();
     expect(await member.ask('grove', 'params')).toMatchObject([{ value: 'later' }, { value: 'good' }]);
     await strip.getByRole('button', { name: 'Hide this version' }).click();

@@ -4,7 +4,7 @@
  */
 import type { HistoryEntry } from '../../operator/index.ts';
 import type { GroveStore, SetAsideHead, StoredVersion, VersionHead } from '../../ports/index.ts';
-import { parseTimestamp } from '../../protocol/index.ts';
+import { compareLines, parseTimestamp } from '../../protocol/index.ts';
 import type { Member } from '../../protocol/types.ts';
 
 type Entry = Omit<HistoryEntry, 'actor'>;
@@ -80,10 +80,19 @@ export function setAsideEntry(
   if (cached !== undefined) return cached;
   const version = store.setAsideAt(hash);
   if (version === null) return null;
-  const previous = isOfBranch ? store.setAsideAt(next.hash) : (store.history(page)[0] ?? null);
+  const previous = isOfBranch ? store.setAsideAt(next.hash) : versionBelow(store, version);
   const entry = entryOf(version, sharingMembers(previous, version));
   if (JSON.stringify(entry).length <= entryCharactersMax) entries.set(store, key, entry);
   return entry;
+}
+
+/** The newest stored version that a set-aside one can build on. A new leader's versions may have lower numbers, and are not among them. */
+function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVersion | null {
+  const before = (beforeSeq: number) => store.history({ limit: 1, beforeSeq })[0] ?? null;
+  let below = before(version.seq);
+  while (below !== null && compareLines(below.version.line, version.line) > 0)
+    below = before(below.version.seq);
+  return below;
 }
 
 /** Most versions keep the members. With one list for both versions, the list is validated once and not compared again. */

@@ -193,7 +193,7 @@ class Operator {
     await this.#hands.press(
       this.#page.locator(`[data-version="${seq}"]`).getByRole('button', { name: /^Revert to here/ }),
     );
-    await this.confirm('Revert');
+    await this.confirm('Undo');
   }
 
   async #open(view: string): Promise<void> {

@@ -1,12 +1,12 @@
 /** The strip at the foot of every view of the leader: how the newest version lands, what holds it up, and Undo. */
 import { signal } from '@preact/signals';
-import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { NextSteps } from '../../../protocol/index.ts';
 import type { GroveStanding, SharedTrouble } from '../../contract.ts';
 import { can, standingQuery } from '../data/node.ts';
 import { leaderVerdict } from '../data/verdict.ts';
 import { openDialog, revertTitle, type UndoTarget } from '../grove/dialog-state.ts';
 import { Counts, StandBar } from '../parts/counts.tsx';
+import { useHeight } from '../parts/height.ts';
 import { Icon } from '../parts/icon.tsx';
 import { now } from '../parts/time.tsx';
 import { addressOf, route } from './route.ts';
@@ -51,7 +51,7 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
   const undone = failure ? (failure.cause_seq ?? null) : undoOffered(standing);
   return (
     <section
-      ref={useHeight()}
+      ref={useHeight('--strip-height')}
       class={`strip ${isStale ? 'stale' : leaderVerdict(standing).tone}`}
       aria-label="The newest version"
     >
@@ -139,21 +139,4 @@ export function Revert({ steps }: { readonly steps: NextSteps }) {
       <Icon name="undo" /> {revertTitle(seq, names)}
     </button>
   );
-}
-
-/** Tells the style sheets how much of the window the strip covers, so that no focused control lies under it. */
-function useHeight() {
-  const element = useRef<HTMLElement>(null);
-  useLayoutEffect(() => {
-    const { style } = document.documentElement;
-    const observer = new ResizeObserver(() =>
-      style.setProperty('--strip-height', `${element.current?.offsetHeight ?? 0}px`),
-    );
-    if (element.current !== null) observer.observe(element.current);
-    return () => {
-      observer.disconnect();
-      style.removeProperty('--strip-height');
-    };
-  }, []);
-  return element;
 }

@@ -32,8 +32,8 @@ export function CreateAppDialog() {
         }}
         done={({ warnings = [] }) => {
           draft.forget();
-          notify(`The app ${app} is created on this node.`);
-          for (const warning of warnings) notify(`${app}: ${warning}`, 'bad');
+          const notes = warnings.map((text) => ({ text, isWarning: true }));
+          notify(`The app ${app} is created on this node.`, 'done', notes);
           closeDialog();
         }}
       >

@@ -2,13 +2,17 @@
  * Unsent text of dialogs. The draft outlives its dialog, so that Escape, a wrong click or a session that ended lose
  * nothing. Kept in this page's memory only.
  */
+import { type Signal, signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
+import { decidedOn, shownVersion } from '../grove/dialog-state.ts';
 
-const drafts = new Map<string, unknown>();
+const drafts = new Map<string, { readonly typed: unknown; readonly decidedOn: Signal<number> }>();
 const draftsMax = 32;
 
 export interface Draft<Typed> {
   readonly typed: Typed;
+  /** The version on the screen when the draft began. With a later one, old text would overwrite a colleague's change. */
+  readonly decidedOn: Signal<number>;
   readonly change: (typed: Typed) => void;
   /** Deletes the draft after it was sent or discarded, so that the next dialog starts with the initial values. */
   readonly forget: () => void;
@@ -20,12 +24,14 @@ export interface Draft<Typed> {
 /** `key` names the dialog's subject; `initial` holds the values shown without a draft. `kept` leaves out what must end with the dialog. */
 export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Typed) => typed): Draft<Typed> {
   const [isFromBefore, setFromBefore] = useState(drafts.has(key));
-  const [typed, setTyped] = useState<Typed>((drafts.get(key) as Typed | undefined) ?? initial);
+  const [typed, setTyped] = useState<Typed>((drafts.get(key)?.typed as Typed | undefined) ?? initial);
+  const [version] = useState(() => drafts.get(key)?.decidedOn ?? signal(decidedOn.peek()));
   return {
     typed,
+    decidedOn: version,
     change: (next) => {
       drafts.delete(key);
-      drafts.set(key, kept(next));
+      drafts.set(key, { typed: kept(next), decidedOn: version });
       for (const oldest of drafts.keys()) if (drafts.size > draftsMax) drafts.delete(oldest);
       setTyped(next);
     },
@@ -33,6 +39,7 @@ export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Type
     isFromBefore,
     beginAnew: () => {
       drafts.delete(key);
+      version.value = shownVersion();
       setFromBefore(false);
       setTyped(initial);
     },

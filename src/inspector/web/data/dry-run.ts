@@ -1,13 +1,11 @@
-/** The dry run behind a dialog's preview. It is repeated when the request or the grove's version changes. */
+/** The dry run behind a dialog's preview. It is repeated when the request or the dialog's version changes, and not for a colleague's change, which would slip in unseen. */
 import { useEffect, useState } from 'preact/hooks';
 import type { MethodName, RequestOf, ResultOf } from '../../contract.ts';
-import { status } from './node.ts';
 import { type Answer, request } from './request.ts';
 
-export function useDryRun<Name extends MethodName>(method: Name, params: RequestOf<Name>) {
+export function useDryRun<Name extends MethodName>(method: Name, params: RequestOf<Name>, seq: number) {
   const [last, setLast] = useState<{ readonly asked: string; readonly answer: Answer<ResultOf<Name>> }>();
-  const current = status.value?.is_member === true ? status.value.current_seq : 0;
-  const asked = JSON.stringify(params);
+  const asked = JSON.stringify([params, seq]);
   useEffect(() => {
     let isWanted = true;
     void request(method, { ...params, dry_run: true }).then((answer) => {
@@ -16,7 +14,7 @@ export function useDryRun<Name extends MethodName>(method: Name, params: Request
     return () => {
       isWanted = false;
     };
-  }, [asked, current]);
+  }, [asked]);
   return {
     preview: last?.answer.ok === true ? last.answer.value : null,
     refusal: last?.answer.ok === false ? last.answer.refusal : null,

@@ -1,5 +1,5 @@
 /** Takes an app back to an earlier release, as `seedling-ctl apps rollback` does, after naming that release. */
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { shortFingerprint } from '../../../protocol/index.ts';
 import { releaseTitle } from '../../../text/index.ts';
 import type { ResultOf } from '../../contract.ts';
@@ -16,7 +16,10 @@ type Opened = Extract<OpenDialog, { kind: 'rollback' }>;
 type Releases = ResultOf<'/grove/releases'>;
 type Place = Releases['releases'][number]['places'][number];
 
-const lastGood = 'the last good release';
+/** The words for the leader's own choice. A new leader lacks the reports of earlier releases, and may choose one that failed. */
+function leadersChoice(preview: ResultOf<'/grove/rollback'> | null): string {
+  return preview?.unproven ? 'an earlier release, which may have failed' : 'the last good release';
+}
 
 // w[impl view.releases]
 export function RollbackDialog({ app, advised }: Opened) {
@@ -44,8 +47,14 @@ function RollbackForm({ app, releases, advised }: Releases & Pick<Opened, 'advis
       ),
   );
   const [place, setPlace] = useState([...places.keys()][0] ?? '');
-  const [target, setTarget] = useState(lastGood);
-  const wanted = { app, ...places.get(place), ...targets.get(target) };
+  const [target, setTarget] = useState<string | null>(null);
+  const wanted = { app, ...places.get(place), ...targets.get(target ?? '') };
+  // The preview of a named release says nothing of the leader's choice.
+  const chosen = useRef('an earlier release');
+  function choice(preview: ResultOf<'/grove/rollback'> | null): string {
+    if (target === null && preview !== null) chosen.current = leadersChoice(preview);
+    return chosen.current;
+  }
   return (
     <GoingBack method="/grove/rollback" wanted={wanted} submit="Roll back">
       {(preview) => (
@@ -54,9 +63,9 @@ function RollbackForm({ app, releases, advised }: Releases & Pick<Opened, 'advis
           <Field
             label="Back to"
             kind="choice"
-            choices={[lastGood, ...targets.keys()]}
-            value={target}
-            change={setTarget}
+            choices={[choice(preview), ...targets.keys()]}
+            value={target ?? choice(preview)}
+            change={(title) => setTarget(targets.has(title) ? title : null)}
           />
           {preview !== null && (
             <p>

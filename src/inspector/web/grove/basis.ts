@@ -1,52 +1,59 @@
-/** The version that a dialog opened with. If another operator changed the same param since, the dialog shows that change first. */
-import type { Basis } from '../data/changes.ts';
-import type { History } from '../data/node.ts';
-import { query } from '../data/query.ts';
-import { forLevel } from '../params/values.ts';
+/**
+ * What a dialog's change was decided on: the version that its content came from. Before the page publishes on top of a later version,
+ * it looks for the changes of others that it would overwrite, and shows those first.
+ */
+import type { Signal } from '@preact/signals';
+import type { HistoryChange } from '../../contract.ts';
+import type { Basis, Since } from '../data/changes.ts';
+import { forLevel, type Level, levelKey } from '../params/values.ts';
 import { decidedOn } from './dialog-state.ts';
 import { authorOf } from './history-words.ts';
 
-const shownCharactersMax = 80;
-const versionsCompared = 10;
+type Place = Level & { readonly name: string };
 
-/** `names`: the params a change is about. Without any, the node itself judges whether the change still fits. */
-export function useBasis(names: readonly string[] | null = null): {
-  readonly basis: Basis;
-  readonly cameFirst: (current: number) => void;
-} {
-  const seq = decidedOn.value;
-  const newest = names === null ? null : query('/grove/history', { limit: versionsCompared });
-  // Reading it here keeps the query alive for `changed`.
-  void newest?.value;
-  const changed = (current: number) =>
-    newest === null ? null : changeBetween(seq, current, names ?? [], newest.value.value ?? []);
+const shownCharactersMax = 80;
+const namedMax = 20;
+
+/** `places`: the values that a change is about. Without any, the node itself judges whether the change still fits. */
+export function useBasis(
+  places: readonly Place[] | null = null,
+  decided: Signal<number> = decidedOn,
+): { readonly basis: Basis; readonly cameFirst: (current: number) => void } {
+  const changed = (since: Since) => (places === null ? null : changesOf(places, since));
   const cameFirst = (current: number) => {
-    decidedOn.value = current;
+    decided.value = current;
   };
-  return { basis: { seq, changed }, cameFirst };
+  return { basis: { seq: decided.value, changed }, cameFirst };
 }
 
-/** A version between `seen` and `current` that the loaded history lacks counts as a change of the param. */
-function changeBetween(
-  seen: number,
-  current: number,
-  names: readonly string[],
-  newest: readonly History[],
-): string | null {
-  const since = newest.filter(({ seq, hash }) => seq > seen && hash === undefined);
-  for (const entry of since) {
-    const change = entry.changes.find((one) => 'name' in one && names.includes(one.name));
-    if (change === undefined || !('name' in change)) continue;
-    const { name, new_value: value } = change;
-    const isUnshown = value === null || value.length > shownCharactersMax || value.includes('\n');
-    const what =
-      change.change === 'param-unset'
-        ? 'was unset'
-        : isUnshown
-          ? 'has another value now'
-          : `is “${value}” now`;
-    return `${name}${forLevel(change)} ${what}, ${authorOf(entry)}`;
-  }
-  const count = current - seen;
-  return since.length < count ? `${count} versions were published since this dialog opened` : null;
+export function placesIn(changes: readonly HistoryChange[]): readonly Place[] {
+  return changes.filter((change) => 'name' in change);
+}
+
+/**
+ * Names the newest change of each place; without any, those of the same params on other levels. Null if nobody has touched these params.
+ * A version that the history lacks may have.
+ */
+export function changesOf(places: readonly Place[], { versions, missing }: Since): string | null {
+  const keyOf = (place: Place) => `${place.name} ${levelKey(place)}`;
+  const [names, keys] = [new Set(places.map(({ name }) => name)), new Set(places.map(keyOf))];
+  const newest = new Map<string, string>();
+  for (const entry of versions.toReversed())
+    for (const change of entry.changes)
+      if ('name' in change && names.has(change.name))
+        newest.set(keyOf(change), `${change.name}${forLevel(change)} ${stateOf(change)}, ${authorOf(entry)}`);
+  const overwritten = [...newest].filter(([key]) => keys.has(key)).map(([, text]) => text);
+  const named = overwritten.length > 0 ? overwritten : [...newest.values()];
+  const parts = [
+    ...named.slice(0, namedMax),
+    ...(named.length > namedMax ? [`${named.length - namedMax} more values changed`] : []),
+    ...(missing > 0 ? [`the page cannot tell what ${missing} of the versions since changed`] : []),
+  ];
+  return parts.length === 0 ? null : parts.join('; ');
+}
+
+function stateOf({ change, new_value: value }: Extract<HistoryChange, { readonly name: string }>): string {
+  if (change === 'param-unset') return 'was unset';
+  const isUnshown = value === null || value.length > shownCharactersMax || value.includes('\n');
+  return isUnshown ? 'has another value now' : `is “${value}” now`;
 }

@@ -21,7 +21,7 @@ export interface ChangeDialogProps<Name extends MethodName> {
   /** False for requests that publish nothing, or that have to work whatever was published meanwhile. */
   readonly expects?: boolean;
   /** The notice that the page shows after the request succeeded. `seq`: the version that has the change. */
-  readonly said: (seq: number) => string;
+  readonly said: (seq: number, result: ResultOf<Name>) => string;
   readonly done?: (() => void) | undefined;
   readonly children: ComponentChildren;
 }
@@ -43,7 +43,7 @@ export function ChangeDialog<Name extends MethodName>({
         params={props.params ?? (() => ({}) as RequestOf<Name>)}
         cancel={closeDialog}
         done={(result) => {
-          notify(said((result as Changed).seq));
+          notify(said((result as Changed).seq, result));
           closeDialog();
           done?.();
         }}

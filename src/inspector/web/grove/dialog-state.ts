@@ -55,9 +55,13 @@ export const openDialog = signal<OpenDialog | null>(null);
 export const decidedOn = signal(0);
 
 openDialog.subscribe((open) => {
-  const shown = open === null ? null : status.peek();
-  decidedOn.value = shown?.is_member === true ? shown.current_seq : 0;
+  decidedOn.value = open === null ? 0 : shownVersion();
 });
+
+export function shownVersion(): number {
+  const shown = status.peek();
+  return shown?.is_member === true ? shown.current_seq : 0;
+}
 
 export function showDialog(dialog: JSX.Element): void {
   openDialog.value = { kind: 'given', dialog };

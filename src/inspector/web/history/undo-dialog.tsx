@@ -7,7 +7,7 @@ import { GoingBack } from './going-back.tsx';
 export function UndoDialog({ target }: { readonly target: UndoTarget }) {
   return (
     <Dialog title={`Undo version ${target.seq}`} close={closeDialog}>
-      <GoingBack method="/grove/undo" wanted={target} submit="Revert">
+      <GoingBack method="/grove/undo" wanted={target} submit="Undo">
         {() => <p>A new version takes back what that version changed. Later changes stay.</p>}
       </GoingBack>
     </Dialog>

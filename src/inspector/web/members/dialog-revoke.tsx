@@ -1,8 +1,10 @@
 /** Revoking a member, with what that does not end. Loaded with the dialogs about leaders, since it can sign a recovery. */
 import { useState } from 'preact/hooks';
 import { type Member, status, succession } from '../data/node.ts';
+import { notLoaded } from '../data/query.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { RecoveryKeyField, recoveryParams, recoveryProblem } from '../node/recovery-key.tsx';
+import { groupsQuery, valuesQuery } from '../params/values.ts';
 import { Tick } from '../parts/tick.tsx';
 
 // g[impl removal.revoke]
@@ -23,13 +25,14 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
       })}
       submit={`Revoke ${label}`}
       dangerous
-      disabled={recoveryProblem(key) !== null}
+      disabled={recoveryProblem(key) !== null || valuesQuery.value === notLoaded}
       said={(seq) => `${label} is revoked, as of version ${seq}.`}
     >
       <p>
         Every member closes its links with <strong>{label}</strong> and refuses it from then on. It keeps the
         params it has, and gets no new ones. To let it in again it has to be invited again.
       </p>
+      <Dropped fingerprint={fingerprint} />
       <p>
         <code class="wrap">{fingerprint}</code>
       </p>
@@ -47,4 +50,14 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
       )}
     </ChangeDialog>
   );
+}
+
+function Dropped({ fingerprint }: Pick<Member, 'fingerprint'>) {
+  const isIt = (member?: Member) => member?.fingerprint === fingerprint;
+  const namesOf = (all: readonly { readonly name: string }[] = []) =>
+    [...new Set(all.map(({ name }) => name))].join(', ');
+  const values = namesOf(valuesQuery.value.value?.filter(({ member }) => isIt(member)));
+  const groups = namesOf(groupsQuery.value.value?.filter(({ members }) => members.some(isIt)));
+  const parts = [values && `its own values of ${values}`, groups && `its place in ${groups}`].filter(Boolean);
+  return parts.length === 0 ? null : <p class="warning">The grove drops {parts.join(', and ')}.</p>;
 }

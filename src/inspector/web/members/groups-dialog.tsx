@@ -32,9 +32,14 @@ export function GroupsDialog({ members, done }: GroupsDialogProps) {
       method={adds ? '/grove/groups/add' : '/grove/groups/remove'}
       params={() => ({ group, members: concerned.map(({ fingerprint }) => fingerprint) })}
       submit={adds ? 'Add to the group' : 'Remove from the group'}
-      said={(seq) =>
-        `${who(concerned)} ${adds ? 'added to' : 'removed from'} ${group}, as of version ${seq}.`
-      }
+      said={(seq, { changes }) => {
+        const moved = concerned.filter(({ fingerprint }) =>
+          changes.some((change) => 'fingerprint' in change && change.fingerprint === fingerprint),
+        );
+        return changes.length === 0
+          ? `Nothing was published: ${group} ${adds ? 'has' : 'is without'} ${who(concerned)} already.`
+          : `${who(moved.length > 0 ? moved : concerned)} ${adds ? 'added to' : 'removed from'} ${group}, as of version ${seq}.`;
+      }}
       done={done}
     >
       {present.length > 0 && (

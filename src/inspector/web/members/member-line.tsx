@@ -114,7 +114,15 @@ function Details({ member, status }: MemberProps) {
           {seq === null ? <span class="faint">no version that this node knows of</span> : `version ${seq}`}
         </dd>
         <dt>Last heard</dt>
-        <dd>{fingerprint === status.own_fp ? 'now' : <Ago time={heard_at} />}</dd>
+        <dd>
+          {fingerprint === status.own_fp ? (
+            'now'
+          ) : heard_at === null && member.stand !== 'invited' ? (
+            <span class="faint">not known here</span>
+          ) : (
+            <Ago time={heard_at} />
+          )}
+        </dd>
         <dt>Fingerprint</dt>
         <dd>
           <ShortHex hex={fingerprint} what={`the fingerprint of ${label}`} />

@@ -7,7 +7,7 @@ import { eventWords } from '../data/plain-words.ts';
 import { isFinding, isFound } from '../grove/find.tsx';
 import { actorName } from '../grove/history-words.ts';
 import { Section } from '../parts/section.tsx';
-import { clockText } from '../parts/time.tsx';
+import { clockText, dateText } from '../parts/time.tsx';
 
 const shownMax = 60;
 
@@ -66,7 +66,7 @@ export function Activity() {
           {list.map((event, place) => (
             // A row is a place: a new event changes what the rows say, and moves none of them.
             <li key={place} data-event={event.type}>
-              <time dateTime={event.timestamp} title={new Date(event.at).toLocaleString()}>
+              <time dateTime={event.timestamp} title={dateText(event.at)}>
                 {clockText(event.at).slice(0, 8)}
               </time>
               <span>{eventWords(event)}</span>

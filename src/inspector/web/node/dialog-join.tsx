@@ -21,7 +21,8 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
   const draft = useDraft('join', { invite: '', parts: nothing });
   const { invite, parts } = draft.typed;
   const [rollback, setRollback] = useState(false);
-  const hasParts = Object.values(parts).some((part) => part !== '');
+  // The parts are folded away, so text that was left there must not spoil an invite.
+  const hasParts = invite.trim() === '' && Object.values(parts).some((part) => part !== '');
   return (
     <Dialog title={instead ? 'Join another grove instead' : 'Join with an invite'} close={closeDialog}>
       <ActionForm
@@ -39,12 +40,12 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
         }}
         done={({ seq, members_back: back = [] }) => {
           draft.forget();
-          notify(`Joined. This node has version ${seq}.`);
-          if (back.length > 0)
-            notify(
-              `This grove lists members that were revoked in the grove that this node left: ${back.map(({ label }) => label).join(', ')}. Unless that is meant, revoke them on the leader before you set a secret.`,
-              'bad',
-            );
+          const text = `This grove lists members that were revoked in the grove that this node left: ${back.map(({ label }) => label).join(', ')}. Unless that is meant, revoke them on the leader before you set a secret.`;
+          notify(
+            `Joined. This node has version ${seq}.`,
+            'done',
+            back.length > 0 ? [{ text, isWarning: true }] : [],
+          );
           closeDialog();
         }}
       >

@@ -94,7 +94,7 @@ function NoStandbyDialog() {
       method="/grove/standby/none"
       submit="Have no standby"
       dangerous
-      said={(seq) => `Nobody may take over, as of version ${seq}.`}
+      said={(seq) => `The grove has no standby, as of version ${seq}.`}
     >
       <p>
         Every standby is removed. If this machine is lost, nothing can be published without the recovery key
@@ -163,6 +163,8 @@ function TakeOverDialog() {
   const leads = known.role === 'leader';
   const peer = links.find(({ fingerprint }) => fingerprint === known.leader_fp);
   const seen = peer?.last_seen_at ?? null;
+  // A node that stops does not note the end of its links.
+  const heard = seen === peer?.last_connected_at ? 'their last link began' : 'was last heard';
   const isNext = isStandby(known.own_fp);
   return (
     <ChangeDialog
@@ -175,10 +177,10 @@ function TakeOverDialog() {
       submit="Take over"
       dangerous
       expects={false}
-      disabled={recoveryProblem(key) !== null}
+      disabled={recoveryProblem(key) !== null || (leads && key.trim() === '')}
       said={(seq) => `This node leads the grove, as of version ${seq}. Choose a standby for it next.`}
     >
-      <p>
+      <p hidden={leads}>
         This node first asks the reachable members for their versions, for 30 seconds at most, and then leads
         the grove. Members that are linked accept that at once, the others when they hear of it. When {leader}{' '}
         comes back, it obeys this node too, and what only it had published is set aside.
@@ -201,7 +203,7 @@ function TakeOverDialog() {
       ) : (
         <p>
           {leader} is not linked with this node
-          {seen === null ? '.' : `, and was last heard at ${momentText(seen)}.`}
+          {seen === null ? '.' : `, and ${heard} at ${momentText(seen)}.`}
         </p>
       )}
       {!isNext && !leads && (

@@ -28,7 +28,9 @@ interface LeadersProps {
   readonly succession: Succession;
 }
 
-function Who({ status, succession: { standbys, recovery_key } }: LeadersProps) {
+// w[impl view.former-leaders]
+function Who({ status, succession: { standbys, recovery_key, can_still_lead = [] } }: LeadersProps) {
+  const others = can_still_lead.filter(({ is_destroyed }) => !is_destroyed);
   return (
     <dl class="details">
       <dt>Leader</dt>
@@ -38,7 +40,8 @@ function Who({ status, succession: { standbys, recovery_key } }: LeadersProps) {
       </dd>
       <dt>Standbys</dt>
       <dd>
-        {standbys.length === 0 && 'None: no member may take over if the leader is lost.'}
+        {standbys.length === 0 &&
+          (others.length > 0 ? 'None.' : 'None: no member may take over if the leader is lost.')}
         <ol>
           {standbys.map(({ fingerprint, rank }) => (
             <li key={fingerprint}>
@@ -48,6 +51,28 @@ function Who({ status, succession: { standbys, recovery_key } }: LeadersProps) {
           ))}
         </ol>
       </dd>
+      {others.length > 0 && (
+        <>
+          <dt>Can take over too</dt>
+          <dd>
+            {others.map(({ fingerprint, label, why, is_member }) => (
+              <p key={fingerprint}>
+                <bdi>{label ?? nameOf(fingerprint)}</bdi>
+                {!is_member && ' (revoked)'},{' '}
+                {why === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader'}, and
+                without the recovery key.
+              </p>
+            ))}
+            <p>
+              To end that, take over on the leader with the recovery key:{' '}
+              <code>seedling-ctl take-over --recovery-key FILE</code>{' '}
+              {status.role === 'leader' && recovery_key !== null && (
+                <Open dialog={{ kind: 'take-over' }} method="/grove/take-over" text="Use the recovery key…" />
+              )}
+            </p>
+          </dd>
+        </>
+      )}
       <dt>Recovery key</dt>
       <dd>{recovery_key === null ? 'None yet.' : 'The grove has one: with it, any member can take over.'}</dd>
     </dl>

@@ -84,6 +84,11 @@ function Facts({ server }: { readonly server: ServerStatus }) {
             <Icon name="save" /> Save a debug bundle
           </a>
         )}
+        {grove.state === 'outside' && can('/grove/join') && (
+          <button type="button" class="primary" onClick={() => (openDialog.value = { kind: 'join' })}>
+            Join with an invite…
+          </button>
+        )}
         {grove.is_member && can('/grove/leave') && (
           <button type="button" class="quiet-danger" onClick={() => (openDialog.value = { kind: 'leave' })}>
             Leave the grove…

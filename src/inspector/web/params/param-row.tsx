@@ -5,12 +5,13 @@ import { naturalOrder } from '../../../text/index.ts';
 import { addressOf } from '../app/route.ts';
 import { showDialog } from '../grove/dialog-state.ts';
 import { isFound } from '../grove/find.tsx';
+import { isolated } from '../history/change-list.tsx';
 import { ParamHistory } from '../history/timeline.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { LongText } from '../parts/long-text.tsx';
 import { SetDialog, UnsetDialog } from './set-dialog.tsx';
 import { isSecret } from './typed-value.ts';
-import { forLevel, levelKey, membersText, type Value } from './values.ts';
+import { forLevel, levelKey, membersText, type Value, valuesNamed } from './values.ts';
 
 interface ParamRowProps {
   readonly name: string;
@@ -51,7 +52,7 @@ export function ParamRow({ name, values, canChange }: ParamRowProps) {
             <LevelRow
               key={`${value.tried} ${levelKey(value)}`}
               value={value}
-              isOnly={values.length === 1}
+              isOnly={valuesNamed(name).length === 1}
               canChange={canChange && !isUnderTrial}
             />
           ))}
@@ -82,7 +83,7 @@ interface LevelRowProps {
 }
 
 function LevelRow({ value, isOnly, canChange }: LevelRowProps) {
-  const { name, group, member, members_count, readers, for_all } = value;
+  const { name, group, member, members_count, readers, reader_labels, for_all } = value;
   const what = `${name}${forLevel(value)}`;
   return (
     <li class={value.tried === true ? 'tried' : ''} data-level={group ?? member?.label ?? ''}>
@@ -91,6 +92,11 @@ function LevelRow({ value, isOnly, canChange }: LevelRowProps) {
           <em class="faint">
             secret, for{' '}
             {for_all === true || readers === undefined ? 'every member' : membersText(readers.length)}
+            {for_all !== true && reader_labels !== undefined && (
+              <>
+                : <LongText text={reader_labels.map(isolated).join(', ')} what={`the readers of ${what}`} />
+              </>
+            )}
           </em>
         ) : (
           <LongText text={value.unset === true ? null : listedValue(value)} what={what} />

@@ -1,6 +1,6 @@
 /** The view of the grove's params: which members have which value, and why. */
 import '../styles/params.css';
-import { useId, useState } from 'preact/hooks';
+import { useEffect, useId, useState } from 'preact/hooks';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { membersQuery } from '../data/node.ts';
@@ -115,6 +115,8 @@ function byName(values: readonly Value[]): readonly (readonly [string, readonly 
 function ValuesOf({ on }: { readonly on: string }) {
   const id = useId();
   const [isUsed, use] = useState(false);
+  const [text, setText] = useState(on);
+  useEffect(() => setText(on), [on]);
   const groups = isUsed ? (groupsQuery.value.value ?? []).map(({ name }) => name) : [];
   const labels = isUsed ? (membersQuery.value.value ?? []).map(({ label }) => label) : [];
   return (
@@ -124,9 +126,10 @@ function ValuesOf({ on }: { readonly on: string }) {
         aria-label="Show the values of a member or group"
         placeholder="Values of a member or group"
         list={id}
-        defaultValue={on}
+        value={text}
         onFocus={() => use(true)}
         onInput={({ currentTarget: { value } }) => {
+          setText(value);
           if (value === '' || groups.includes(value) || labels.includes(value))
             setOptions({ on: value || null });
         }}

@@ -20,7 +20,7 @@ import {
   submitText,
 } from './publish-options.tsx';
 import { isSecret, kindFor, moved, typedOf, withKind, withoutSecret } from './typed-value.ts';
-import { LevelField, NameField, ValueField } from './value-fields.tsx';
+import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields.tsx';
 import {
   forLevel,
   type Level,
@@ -72,8 +72,10 @@ export function SetDialog({
           ...chosenReaders,
           ...optionParams(options),
         })}
-        disabled={(hasReaders && readers?.length === 0) || isIncomplete(options)}
-        {...useBasis([name])}
+        disabled={
+          (hasReaders && readers?.length === 0) || isIncomplete(options) || awaitsMembers(typed.level)
+        }
+        {...useBasis([{ name, ...typed.level }], draft.decidedOn)}
         submit={submitText(options)}
         cancel={(isWaiting) => {
           if (!isWaiting) draft.forget();
@@ -168,7 +170,7 @@ export function UnsetDialog({ value }: { readonly value: Value }) {
       <ActionForm
         method="/grove/params/unset"
         params={() => ({ name, ...levelParams(value), ...optionParams(options) })}
-        {...useBasis([name])}
+        {...useBasis([value])}
         submit={submitText(options, `Unset ${name}`)}
         disabled={isIncomplete(options)}
         dangerous

@@ -16,7 +16,7 @@ import {
   submitText,
 } from './publish-options.tsx';
 import { kindFor, moved, type TypedValue, typedOf, withoutSecret } from './typed-value.ts';
-import { LevelField, NameField, ValueField } from './value-fields.tsx';
+import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields.tsx';
 import { type Level, levelParams, meantName, valueOn } from './values.ts';
 
 type Row = TypedValue & { readonly isUnset: boolean };
@@ -37,9 +37,12 @@ export function SeveralDialog() {
       <ActionForm
         method="/grove/params/apply"
         params={() => ({ ...changesOf(filled), ...optionParams(options), dry_run: false })}
-        {...useBasis(filled.map(({ name }) => meantName(name)))}
+        {...useBasis(
+          filled.map((row) => ({ name: meantName(row.name), ...row.level })),
+          draft.decidedOn,
+        )}
         submit={submitText(options)}
-        disabled={isIncomplete(options)}
+        disabled={isIncomplete(options) || awaitsMembers(level)}
         cancel={(isWaiting) => {
           if (!isWaiting) draft.forget();
           closeDialog();

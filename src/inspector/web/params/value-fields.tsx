@@ -1,9 +1,9 @@
 /** The fields for one value of the grove: its name, its level, and its text, masked if it is a secret. */
-import { useId } from 'preact/hooks';
+import { useId, useLayoutEffect } from 'preact/hooks';
 import { isName } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf } from '../app/route.ts';
-import { membersQuery } from '../data/node.ts';
+import { type Member, membersQuery } from '../data/node.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { Choice } from '../parts/choice.tsx';
 import { Field } from '../parts/field.tsx';
@@ -149,22 +149,39 @@ function GroupField({ level, change }: LevelProps) {
   );
 }
 
+/** The typed member cannot be looked up yet. */
+export function awaitsMembers({ member }: Level): boolean {
+  return member?.fingerprint === '' && membersQuery.value.value === null;
+}
+
+/** Only a fingerprint is sent. The node would take a group's name too, and give a member's secret to that whole group. */
 function MemberField({ level, change }: LevelProps) {
   const id = useId();
-  const members = membersQuery.value.value ?? [];
+  const loaded = membersQuery.value.value;
+  const members = loaded ?? [];
+  const { fingerprint = '', label: typed = '' } = level.member ?? {};
   function take(label: string): void {
-    // The node refuses a label that it does not know, or that two members have.
-    const [only, second] = members.filter((member) => member.label === label);
-    change({ member: only !== undefined && second === undefined ? only : { fingerprint: '', label } });
+    const [only, second] = membersMeant(members, label.trim());
+    change({
+      member: { fingerprint: only !== undefined && second === undefined ? only.fingerprint : '', label },
+    });
   }
+  useLayoutEffect(() => {
+    if (fingerprint === '' && typed !== '') take(typed);
+  }, [loaded === null]);
+  const problem =
+    membersMeant(members, typed.trim()).length > 1
+      ? 'Several members have this label: type the beginning of a fingerprint.'
+      : 'There is no such member.';
   return (
     <>
       <Field
         label="Member"
-        value={level.member?.label ?? ''}
+        value={typed}
         change={take}
         choicesId={id}
-        pattern=".*\S.*"
+        pattern={fingerprint === '' ? refusingPattern : '.*'}
+        {...(fingerprint === '' && typed !== '' && loaded !== null && { hint: problem })}
         required
       />
       <datalist id={id}>
@@ -176,4 +193,15 @@ function MemberField({ level, change }: LevelProps) {
       </datalist>
     </>
   );
+}
+
+/** By the label as it is written, else in any case, else by the beginning of a fingerprint. */
+function membersMeant(members: readonly Member[], text: string): readonly Member[] {
+  const lower = text.toLowerCase();
+  const ways = [
+    members.filter(({ label }) => label === text),
+    members.filter(({ label }) => label.toLowerCase() === lower),
+    members.filter(({ fingerprint }) => text.length >= 8 && fingerprint.startsWith(lower)),
+  ];
+  return ways.find((found) => found.length > 0) ?? [];
 }

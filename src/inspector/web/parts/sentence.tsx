@@ -11,9 +11,16 @@ export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
+/** The first words of the commands that messages quote. */
+const commandWords = `seedling-ctl seedlingd sysctl systemctl journalctl apply apps audit backup capacity check diagnose dismiss doctor
+  events export found-again grove group hand-over history invite join keys leave mappings members param params peers recovery-key rename
+  restart restore retry revert revoke rollout set signers standby status take-over token trial undo undone unmap unset`;
+
 /** A command or a flag in backticks. Any other backtick belongs to a label or a value, and stays. */
-const command =
-  /(?<![\p{L}\p{N}])`((?:(?:seedling-ctl|seedlingd|grove|apps|keys|trial|sysctl|systemctl)(?= |`)|--)[^`]*)`/u;
+const command = new RegExp(
+  `(?<![\\p{L}\\p{N}])\`((?:(?:${commandWords.split(/\s+/).join('|')})(?= |\`)|--)[^\`]*)\``,
+  'u',
+);
 
 /** Text and commands in turns, text first. The backticks only choose the font. */
 export function splitCommands(text: string): readonly string[] {

@@ -33,11 +33,16 @@ export function clockText(at: number): string {
   return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}.${ms}`;
 }
 
+/** With 24 hours in every locale, like the times in the node's sentences. */
+export function dateText(at: number): string {
+  return new Date(at).toLocaleString([], { hourCycle: 'h23' });
+}
+
 export function Ago({ time }: { readonly time: string | null }) {
   if (time === null) return <span class="faint">never</span>;
   const at = Date.parse(time);
   return (
-    <time dateTime={time} title={new Date(at).toLocaleString()}>
+    <time dateTime={time} title={dateText(at)}>
       {agoText(Math.max(0, now.value - at))}
     </time>
   );
@@ -46,7 +51,7 @@ export function Ago({ time }: { readonly time: string | null }) {
 /** A time such as `19:35`. A time of another day has its date. */
 export function momentText(time: string, today = new Date()): string {
   const at = new Date(time);
-  const clock = at.toLocaleTimeString([], { hour: '2-digit', minute: '2-digit' });
+  const clock = clockText(at.getTime()).slice(0, 5);
   if (at.toDateString() === today.toDateString()) return clock;
   const year = at.getFullYear() === today.getFullYear() ? undefined : 'numeric';
   return `${at.toLocaleDateString([], { day: 'numeric', month: 'short', year })}, ${clock}`;

@@ -1,0 +1,179 @@
+/** A dialog publishes on the version that its content came from, and its result is one message. */
+import type { Locator, Page } from 'playwright-core';
+import { describe, expect } from 'vitest';
+import type { Daemon } from '../processes/support.ts';
+import { seriousFindings } from './axe.ts';
+import { goTo } from './browser.ts';
+import { growGrove } from './nodes.ts';
+import { pageTest as it } from './page-test.ts';
+
+// w[verify view.expects]
+describe('a colleague’s change', () => {
+  it('is not overwritten by a draft from before it, unless the draft is begun anew', async ({
+    clinics: { leader },
+    browser,
+  }) => {
+    await leader.ask('set', 'motd', 'first');
+    const page = await browser.open(leader, { view: 'params' });
+    const reopenAfter = async (value: string) => {
+      await page.keyboard.press('Escape');
+      await leader.ask('set', 'motd', value);
+      await page.locator('[data-param="motd"]').getByText(value).waitFor();
+      await button(page, 'Change motd').click();
+    };
+    await button(page, 'Change motd').click();
+    await page.getByLabel('Message').fill('only a message');
+    await reopenAfter('theirs');
+    await button(page, 'Publish').click();
+    expect(await outcomeOf(page)).toMatch(/^Another change came first: motd is “theirs” now, by /);
+    expect(await valueIn(leader, 'motd')).toBe('theirs');
+
+    await reopenAfter('again');
+    await button(page, 'Begin anew').click();
+    await page.getByLabel('Value', { exact: true }).fill('mine');
+    await button(page, 'Publish').click();
+    await expect.poll(() => valueIn(leader, 'motd')).toBe('mine');
+  });
+
+  it('is named for each of several params, however many versions came later', async ({
+    clinics: { leader },
+    browser,
+  }) => {
+    const page = await browser.open(leader, { view: 'params' });
+    await button(page, 'Change several…').click();
+    for (const [index, name] of ['opens', 'closes'].entries()) {
+      await page.getByLabel(`Name ${index + 1}`).fill(name);
+      await page.getByLabel(`Value ${index + 1}`).fill('mine');
+    }
+    await page.keyboard.press('Escape');
+    await leader.ask('set', 'opens', 'early');
+    await leader.ask('set', 'closes', 'late');
+    await leader.ask('set', 'opens', 'never', '--on', 'clinic-2');
+    for (let count = 1; count <= 10; count += 1) await leader.ask('set', 'counter', `count ${count}`);
+    await page.getByText('count 10').waitFor();
+    await button(page, 'Change several…').click();
+    await button(page, 'Publish').click();
+    expect(await outcomeOf(page)).toMatch(
+      /came first: opens is “early” now, by \S+; closes is “late” now, by \S+ What/,
+    );
+  });
+
+  // w[verify view.revert]
+  it('does not slip into an open revert', async ({ place, browser }) => {
+    const [leader] = await growGrove(place, ['clinic-1']);
+    for (const value of ['one', 'two']) await leader.ask('set', 'motd', value);
+    const page = await browser.open(leader, { view: 'history' });
+    await button(page, 'Revert to here: version 2').click();
+    await page.locator('.preview').getByText('motd').waitFor();
+    await leader.ask('set', 'dns-server', '10.20.0.53');
+    await page.locator('[data-version="4"]').waitFor();
+    await button(page, 'Revert').click();
+    expect(await outcomeOf(page)).toMatch(/^Another change came first: dns-server is “10.20.0.53” now/);
+    expect(await valueIn(leader, 'dns-server')).toBe('10.20.0.53');
+    await page.locator('.preview').getByText('dns-server').waitFor();
+    await button(page, 'Revert').click();
+    await expect.poll(() => valueIn(leader, 'motd')).toBe('one');
+  });
+});
+
+// w[verify view.lost-answer]
+it('finds out whether a change was published when its answer is lost', async ({
+  clinics: { leader },
+  browser,
+}) => {
+  await leader.ask('set', 'banner', 'first');
+  const page = await browser.open(leader, { view: 'params' });
+  let reachesNode = false;
+  await page.route('**/api/request', async (route) => {
+    if (route.request().postDataJSON().params?.expect_seq === undefined) return route.continue();
+    if (reachesNode) await route.fetch();
+    await route.abort();
+  });
+  await button(page, 'Change banner').click();
+  await page.getByLabel('Value', { exact: true }).fill('mine');
+  await button(page, 'Publish').click();
+  expect(await outcomeOf(page)).toContain('the node does not answer');
+  reachesNode = true;
+  await button(page, 'Publish').click();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  const { current_seq } = (await leader.ask('grove', 'status')) as { current_seq: number };
+  expect(await page.locator('.notice').textContent()).toContain(`Published as version ${current_seq}.`);
+  expect(await valueIn(leader, 'banner')).toBe('mine');
+  browser.forget(/ERR_FAILED/);
+});
+
+// w[verify view.levels]
+it('takes no group for a member, and says when a member is in its group already', async ({
+  clinics: { leader },
+  browser,
+}) => {
+  await leader.ask('group', 'add', 'north', 'clinic-2');
+  const page = await browser.open(leader, { view: 'params' });
+  await button(page, 'Set a param…').click();
+  await page.getByLabel('Name', { exact: true }).fill('till-number');
+  await page.getByLabel('Value', { exact: true }).fill('7');
+  await page.getByLabel('For a member').check();
+  await page.getByLabel('Member', { exact: true }).fill('north');
+  await button(page, 'Publish').click();
+  await page.getByText('There is no such member.').waitFor();
+  await page.getByLabel('Member', { exact: true }).fill('Clinic-2');
+  await button(page, 'Publish').click();
+  const levels = page.locator('[data-param="till-number"] [data-level]');
+  await expect.poll(() => levels.allTextContents()).toEqual([expect.stringContaining('clinic-2own value')]);
+
+  await goTo(page, 'members');
+  await button(page, 'More about clinic-2').click();
+  await button(page, 'Groups of clinic-2').click();
+  await page.getByRole('dialog').getByLabel('Group', { exact: true }).fill('north');
+  await button(page, 'Add to the group').click();
+  await page.getByText('Nothing was published: north has clinic-2 already.').waitFor();
+});
+
+// w[verify view.result] w[verify view.strip]
+it('shows a revocation with its notes as one message until it is dismissed, and offers no undo', async ({
+  place,
+  browser,
+}) => {
+  const [leader] = await growGrove(place, ['clinic-1', 'clinic-2']);
+  await leader.ask('set', 'door-code', 'k8Zq2mXw91', '--kind', 'password');
+  await leader.ask('set', 'till-code', 'p4Lr7vNc35', '--kind', 'password', '--on', 'clinic-2');
+  await leader.ask('set', 'till-number', '7', '--on', 'clinic-2', '--wait');
+  const page = await browser.open(leader, { view: 'members' });
+  await page.clock.install();
+  await button(page, 'More about clinic-2').click();
+  await button(page, 'Revoke clinic-2').click();
+  await page.locator('dialog .danger:enabled').waitFor();
+  const asked = await page.getByRole('dialog').textContent();
+  await button(page, 'Revoke clinic-2').click();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  const strip = page.getByRole('region', { name: 'The newest version' });
+  await strip.getByText('clinic-2 revoked').waitFor();
+  expect(await page.locator('.notice').allTextContents()).toEqual([
+    expect.stringMatching(
+      /^clinic-2 is revoked, as of version \d+\.[^`]*door-code[^`]*Dropped with[^`]*export --seq[^`]*$/,
+    ),
+  ]);
+  expect(asked).toMatch(/drops its own values of till-code, till-number/);
+  expect(await page.locator('.notice.bad').count()).toBe(0);
+  expect(await strip.getByRole('button', { name: 'Undo' }).count()).toBe(0);
+  expect(await page.locator('[data-member="clinic-2"]').textContent()).not.toContain('never');
+  expect(await seriousFindings(page)).toEqual([]);
+
+  await page.clock.fastForward('10:00');
+  await button(page, 'Dismiss this message').click();
+  await page.locator('.notice').waitFor({ state: 'detached' });
+});
+
+/** In the open dialog, if there is one. */
+function button(page: Page, name: string): Locator {
+  return page.locator('dialog, body:not(:has(dialog))').getByRole('button', { name, exact: true });
+}
+
+/** The refusal in the dialog, or the message after it. */
+function outcomeOf(page: Page): Promise<string | null> {
+  return page.locator('dialog .refusal, .notice').first().textContent();
+}
+
+async function valueIn(leader: Daemon, name: string): Promise<string> {
+  return ((await leader.ask('grove', 'param', 'get', name)) as { value: string }).value;
+}
