@@ -1,7 +1,6 @@
 /** `seedling-ctl backup` and `restore` on real data directories, with the database open as in a running node. */
 
-import { execFileSync } from 'node:child_process';
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import {
   chmodSync,
   chownSync,
@@ -14,12 +13,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openSecretBox } from '../../src/keys/secret-box/index.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { loadIdentity } from '../../src/transport/index.ts';
 import { type CtlRun, ctl, temporaryDirectory } from '../cli/ctl.ts';
-import { releasedCommandLine, unpackReleased } from '../released/program.ts';
 import { packBackup, unpackBackup } from '../support/whole-backup.ts';
 
 const operator = { role: 'read' as const, fingerprint: 'ab'.repeat(32), label: 'Ana' };
@@ -170,17 +169,11 @@ describe('a restore', () => {
   );
 
   it('opens an encrypted backup of 0.5.0', async () => {
-    const [program, older] = [join(place.path, 'released'), join(place.path, 'older')];
-    unpackReleased(program, '0.5.0');
-    const makeDatabase = `(await import('${program}/dist/src/store/index.js')).openStore({ directory: '${older}' }).close()`;
-    execFileSync(process.execPath, ['--input-type=module', '--eval', makeDatabase]);
-    loadIdentity(older);
-    const keys = `# ${randomBytes(90_000).toString('base64')}\n`;
-    writeFileSync(join(older, 'authorized_keys'), keys);
-    const argv = ['backup', file, '--data-dir', older, '--passphrase-file', passphrase];
-    execFileSync(process.execPath, [releasedCommandLine(program), ...argv]);
+    file = fileURLToPath(new URL('../released/format-27/encrypted.backup', import.meta.url));
     await done(restore('--passphrase-file', passphrase));
-    expect(readFileSync(join(target, 'authorized_keys'), 'utf8')).toBe(keys);
+    // So many bytes that they are decrypted in several pieces.
+    const noise = createHash('shake256', { outputLength: 90_000 }).digest('base64');
+    expect(readFileSync(join(target, 'authorized_keys'), 'utf8')).toBe(`# ${noise}\n`);
   });
 
   // i[verify restore.no-overwrite]

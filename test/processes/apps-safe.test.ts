@@ -1,11 +1,9 @@
-/** Safe changes with real nodes, sockets and files, and the upgrade from each release. */
+/** Safe changes with real nodes, sockets and files. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { variations } from '../long-run.ts';
-import { unpackReleased } from '../released/program.ts';
-import { Notes, publish, request, settled, show, startGrove } from './apps-support.ts';
+import { publish, settled, show, startGrove } from './apps-support.ts';
 import { confirmWithin, createPlace, type Place, type Watch } from './support.ts';
 
 let place: Place;
@@ -61,28 +59,3 @@ it('both ends of a link confirm a change by new connections, and undo one whose 
   await settled(member.watch, 'web');
   expect(readFileSync(targets[1] ?? '', 'utf8')).toBe('good again');
 });
-
-// g[verify apps.upgrade] i[verify app.older-nodes]
-it.each(variations<'0.1.0' | 'preview'>('0.1.0', 'preview'))(
-  'an upgrade from %s changes no file and runs no command',
-  async (release) => {
-    const old = await place.start('a', { program: unpackReleased(place.directory('released'), release) });
-    const notes = new Notes(place, 'web');
-    const definitionOf = (app: string) => {
-      const render = [{ target: join(place.path, `${app}.conf`), template: '{{server}}' }];
-      return fileWith(`${app}.json`, { app, params: [{ name: 'server' }], render, on_change: notes.command });
-    };
-    await old.ask('apps', 'create', '--from', definitionOf('web'));
-    await old.ask('apps', 'param', 'set', 'web', 'server', 'one');
-    await inState(await place.follow(old), 'idle');
-    await old.stop();
-    const target = fileWith('web.conf', 'by hand');
-
-    const watch = await place.follow(await place.start('a'));
-    const differs = async () =>
-      ((await request(watch, '/apps/show', { app: 'web' })) as { difference: string | null }).difference;
-    await expect.poll(differs).not.toBeNull();
-    expect(await show(watch, 'web')).toMatchObject({ state: 'idle', operations: [{ reason: 'operator' }] });
-    expect([readFileSync(target, 'utf8'), notes.lines.length]).toEqual(['by hand', 1]);
-  },
-);

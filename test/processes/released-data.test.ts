@@ -12,11 +12,17 @@
  * - Format 34, of 0.10.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Then page 1 was deployed again.
  * - Format 34 too, of 0.11.0 inside a program, which published a param and a secret: `shop` had the pages 1 to 4, of which 3 failed.
  * - Format 34 too, of 0.12.0 with `notify`: the same pages, and the notifier has told the failure and its end.
+ *
+ * The formats of `groves` have a leader `office` and a member `site`, which have used what their release offered: values on three levels, a secret,
+ * a token, a standby, a recovery key, a signed app `shop`, and a trial of `server` that has passed. The site's app `web` writes `server` and
+ * the secret to `www/web.conf`, and a line to `www/runs` at each run. From 0.1.0 on there is an encrypted backup of the leader.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { variations } from '../long-run.ts';
+import { publishTo } from './publishing.ts';
 import { createPlace, ctl, type Daemon, deadlineMs, type Place } from './support.ts';
 
 /** The number of the format, with a word where two releases have the same. */
@@ -184,5 +190,97 @@ it.each([
       await leader.ask('apps', 'rollback', 'shop');
       expect(pages()).toEqual([`index.html:${page}`]);
     }
+  },
+);
+
+const groves = [
+  { release: '0.13.0', format: '34-grove', hasTrial: true },
+  { release: '0.3.0', format: 23, hasTrial: true },
+  { release: '0.2.0', format: 18, hasTrial: true },
+  { release: '0.1.0', format: 7, hasTrial: false },
+  { release: 'the preview', format: '3-grove', hasTrial: false },
+] as const;
+
+/** The nodes listen elsewhere than when they were recorded. */
+const introduce = (office: Daemon, site: Daemon) => office.ask('peers', 'add', 'site', site.listening[0]);
+
+/** Compares the recorded answers of one node, or those of them that `commands` matches. */
+async function expectAnswers(format: Format, name: string, node: Daemon, commands = /./): Promise<void> {
+  const own = Object.entries(answersOf(format)).filter(
+    ([step]) => step.startsWith(`${name}: `) && commands.test(step),
+  );
+  expect(own).not.toEqual([]);
+  for (const [step, answer] of own)
+    await answerOf(node, step.slice(`${name}: `.length)).toMatchObject(answer);
+}
+
+// g[verify store.migrations]
+it.each(groves)(
+  'a grove of $release keeps all that it stored, runs nothing for the upgrade, and goes on with its secret and its trial',
+  async ({ format, hasTrial }) => {
+    const place = placeWith(format);
+    const { www, pages } = targetOf(place, format);
+    const before = pages();
+    const [office, site] = await Promise.all([
+      startOutsideWindow(place, 'office'),
+      startOutsideWindow(place, 'site'),
+    ]);
+    await expectAnswers(format, 'office', office);
+    await introduce(office, site);
+    await office.ask('rollout', '--wait', '--all');
+    await expectAnswers(format, 'site', site);
+    expect(pages()).toEqual(before);
+
+    if (hasTrial) await office.ask('trial', 'abort', '--wait');
+    await office.ask('set', 'server', 'three', '--wait');
+    expect(readFileSync(`${www}/web.conf`, 'utf8')).toBe('three hidden-word');
+  },
+);
+
+it.each(groves.slice(0, -1))('an encrypted backup of $release is restored', async ({ format }) => {
+  const place = placeWith(format);
+  writeFileSync(place.directory('passphrase'), 'correct horse battery\n');
+  const words = [
+    'restore',
+    place.directory('office.backup'),
+    '--passphrase-file',
+    place.directory('passphrase'),
+  ];
+  expect(await ctl([...words, '--data-dir', place.directory('restored')])).toMatchObject({ exitCode: 0 });
+  const restored = await startOutsideWindow(place, 'restored');
+  await expectAnswers(format, 'office', restored, /fingerprint|payload|history|group|standby/);
+});
+
+// g[verify healing.record]
+it.each(variations<(typeof groves)[number]>(groves[1], groves[0], ...groves.slice(2)))(
+  'a member of $release has its record after the first start, and then heals',
+  async ({ format }) => {
+    const place = placeWith(format);
+    targetOf(place, format);
+    // Killed at once: the record has to be on the disk before the node is ready.
+    await (await startOutsideWindow(place, 'site')).stop('SIGKILL');
+    truncateSync(place.directory('site/grove.db'));
+    const [office, healed] = await Promise.all([
+      startOutsideWindow(place, 'office'),
+      startOutsideWindow(place, 'site'),
+    ]);
+    await expectAnswers(format, 'site', healed, /fingerprint/);
+    await introduce(office, healed);
+    await answerOf(office, 'grove status').toMatchObject({ members_count: 2, connected_peers: 1 });
+    await publishTo(place, office, [healed], 'back again');
+  },
+);
+
+// g[verify apps.upgrade]
+it.each(groves.slice(-2))(
+  'the upgrade from $release leaves a file that was edited by hand',
+  async ({ format }) => {
+    const place = placeWith(format);
+    const { www, pages } = targetOf(place, format);
+    writeFileSync(`${www}/web.conf`, 'by hand');
+    const before = pages();
+    const site = await place.start('site');
+    await answerOf(site, 'apps show web').toMatchObject({ state: 'idle', difference: expect.any(String) });
+    expect(pages()).toEqual(before);
   },
 );
