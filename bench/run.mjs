@@ -1,12 +1,11 @@
 /**
  * `npm run bench -- [--quick | --long] [--record] [NAME...]` runs the named benches, or all, and writes bench/results/partial.*.
  * With `--record`, each bench also replaces its own section of `latest.*` as soon as it ends.
- * `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines` or `scale`. `--released DIR` takes a built checkout of the release,
- * and `--fleet-release DIR` one of the release that a fleet's daily work is compared with.
+ * `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines` or `scale`. `--released DIR` takes a built checkout of the release.
  */
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { buildReleased, fleetRelease } from './lib/builds.mjs';
+import { buildReleased } from './lib/builds.mjs';
 import { cleanUpAtTheEnd } from './lib/ending.mjs';
 import { buildProgram, installBenchDependencies } from './lib/install.mjs';
 import { describeMachine } from './lib/machine.mjs';
@@ -60,7 +59,6 @@ const { positionals, values } = parseArgs({
     long: { type: 'boolean' },
     record: { type: 'boolean' },
     released: { type: 'string' },
-    'fleet-release': { type: 'string' },
     part: { type: 'string', multiple: true },
   },
 });
@@ -86,6 +84,7 @@ const besideRelease = [
   'reports',
   'start',
   'scale',
+  'waiting',
   'inspector',
 ];
 
@@ -94,8 +93,6 @@ buildProgram();
 if (names.some((name) => !['field', 'files', 'reports', 'scale', 'start', 'waiting'].includes(name)))
   installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
-if (names.includes('scale') && !values.part?.some((part) => ['releases', 'notifier'].includes(part)))
-  buildReleased(values['fleet-release'], fleetRelease);
 if (names.includes('start')) await (await import('./start/bench.mjs')).fetchPackageNode();
 // Only the installation needs it. Node reads these certificates at every start, which adds time and memory to all that is compared.
 delete process.env.NODE_EXTRA_CA_CERTS;

@@ -1,9 +1,7 @@
 #!/usr/bin/env node
 /**
- * Packs the daemon and the command line of a release for the tests, which link them with today's: the sources without types
+ * Packs the daemon and the command line of the last release for the tests, which link them with today's: the sources without types
  * and comments, the migrations, package.json, and the units and scripts of the Debian package. They run with today's packages.
- *
- *   node scripts/pack-released.mjs 0.12.0
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,11 +9,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { transformSync } from 'esbuild';
-import { commitOfRelease, isRelease } from './releases.mjs';
+import { released, releasedCommit } from './releases.mjs';
 
-const [release = ''] = process.argv.slice(2);
-if (!isRelease(release)) throw new Error('name a release of scripts/releases.mjs');
-const commit = commitOfRelease[release];
 const root = fileURLToPath(new URL('..', import.meta.url));
 /** Not needed to run a node or a command. */
 const leftOut = /^src\/(demo|simulation|inspector\/(web|charts))\//;
@@ -24,7 +19,7 @@ const copied = /^(migrations\/.*|package.json|packaging\/(debian\/|seedling).*)$
 const place = mkdtempSync(join(tmpdir(), 'grove-released-'));
 try {
   const parts = ['src', 'machines', 'actors', 'migrations', 'package.json', 'packaging'];
-  const archive = execFileSync('git', ['archive', commit, ...parts], { cwd: root, maxBuffer: 1e9 });
+  const archive = execFileSync('git', ['archive', releasedCommit, ...parts], { cwd: root, maxBuffer: 1e9 });
   const [sources, packed] = [join(place, 'sources'), join(place, 'packed')];
   mkdirSync(sources);
   execFileSync('tar', ['-x', '-C', sources], { input: archive });
@@ -36,7 +31,7 @@ try {
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, isSource ? plain(text) : text);
   }
-  const file = join(root, 'test/released', `seedlingd-${release}.tar.gz`);
+  const file = join(root, 'test/released', `seedlingd-${released}.tar.gz`);
   // Options that make the archive of a commit reproducible.
   const same = ['--sort=name', '--mtime=2000-01-01', '--owner=0', '--group=0', '--numeric-owner'];
   const tar = execFileSync('tar', ['-c', ...same, '-C', packed, '.'], { maxBuffer: 1e9 });

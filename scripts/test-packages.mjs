@@ -50,7 +50,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   --released FILE  upgrade from this package of 0.13.0 (default: one that is made from test/released)
   --debian 13      the release of the machines: 12 (default) or 13
   lint             lintian has no errors
-  install          every command of docs/install.md, the unit, the sandbox, and upgrades from 0.1.0 and 0.5.0
+  install          every command of docs/install.md, the unit, the sandbox, and the upgrade from the last release
   readme           the README's app, judged by nginx
   two-machines     a grove and a local app without root, as in docs/install.md and docs/apps.md
   tutorial         every command of docs/tutorial.md; then a new signing key, and upgrades of Grove

@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import { publish, restartLast, startCluster, stopCluster } from '../group/cluster.mjs';
-import { buildReleased, builds, released } from '../lib/builds.mjs';
+import { builds, released } from '../lib/builds.mjs';
 import { seededRandom } from '../lib/random.mjs';
 import { figure } from '../lib/report.mjs';
 import { median } from '../lib/statistics.mjs';
@@ -16,8 +16,6 @@ import { groupsTable } from './groups-table.mjs';
 const ratiosMax = { gossipsub: { 3: 1.4, 16: 0.75, 50: 0.5 } };
 const lossyRatiosMax = { gossipsub: { 16: 0.7 } };
 const appsRatiosMax = { [released]: { 16: 1 } };
-/** The last release before the central charts took their steps through the interpreter. */
-const baseline = '0.9.0';
 
 /** `settings` are those of the group and of this bench. Returns a section of the report. */
 export async function benchConvergence(settings, log, parts = []) {
@@ -47,24 +45,21 @@ export async function benchConvergence(settings, log, parts = []) {
 
 /** Only builds of grove, in enough rounds to tell a difference of a few percent from the drift between processes. */
 async function benchBuilds(settings, log) {
-  buildReleased(undefined, baseline);
-  const results = await measureGroups({ ...settings, systems: [baseline, ...builds] }, null, log);
+  const results = await measureGroups({ ...settings, systems: builds }, null, log);
   const roundsOf = (build, size) =>
     results.find((result) => result.system === build && result.size === size).roundsMs;
-  const byRound = settings.sizes.flatMap((size) =>
-    builds.map((build) => {
-      const theirs = roundsOf(baseline, size);
-      const ratios = roundsOf(build, size).map((ms, round) =>
-        figure(ms && theirs[round] && ms / theirs[round]),
-      );
-      return `${size} nodes, ${build} ÷ ${baseline} in each round: ${ratios.join(', ')}.`;
-    }),
-  );
+  const byRound = settings.sizes.map((size) => {
+    const theirs = roundsOf(released, size);
+    const ratios = roundsOf('grove', size).map((ms, round) =>
+      figure(ms && theirs[round] && ms / theirs[round]),
+    );
+    return `${size} nodes, grove ÷ ${released} in each round: ${ratios.join(', ')}.`;
+  });
   return {
-    title: 'Convergence of three builds',
+    title: 'Convergence of two builds',
     tables: [groupsTable(results, { ratiosMax: {} })],
     notes: [
-      `${baseline} runs first in the odd rounds, and last in the even ones.`,
+      `${released} runs first in the odd rounds, and last in the even ones.`,
       ...byRound,
       ...failuresOf(results),
     ],

@@ -2,7 +2,7 @@
 import { loadavg } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { lackOfNamespaces, runPart } from '../field/bench.mjs';
-import { buildReleased, released } from '../lib/builds.mjs';
+import { noWorse, released } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { releasesOf } from './releases.mjs';
 
@@ -41,13 +41,10 @@ const besideRsync =
     ]);
 
 /** One figure of both builds, and their ratio. */
-const bothBuilds = (figures, name, read, atMost) => {
-  const earlier = Object.keys(figures).find((build) => build !== 'grove');
-  return [
-    ...Object.entries(figures).map(([build, one]) => row(`${name}, ${build}`, read(one))),
-    row(`grove ÷ ${earlier}`, read(figures.grove) / read(figures[earlier]), atMost && { atMost }),
-  ];
-};
+const bothBuilds = (figures, name, read, atMost) => [
+  ...Object.entries(figures).map(([build, one]) => row(`${name}, ${build}`, read(one))),
+  row(`grove ÷ ${released}`, read(figures.grove) / read(figures[released]), atMost && { atMost }),
+];
 
 const rowsOf = {
   clean: (seconds) => [
@@ -71,23 +68,23 @@ const rowsOf = {
   version: (roundTrips) =>
     rows(roundTrips, (carrier) => `median over ${carrier}, in round trips`, { atMost: 10 }),
   'no-files': (ratios) => rows(ratios, (name) => `${name} ÷ ${released}`, { atMost: 1.05 }),
-  'many-changed': ({ grove, '0.7.0': earlier }) => [
-    ...rows(earlier.flushes, (node) => `flushes of the ${node}, 0.7.0`),
+  'many-changed': ({ grove, [released]: earlier }) => [
+    ...rows(earlier.flushes, (node) => `flushes of the ${node}, ${released}`),
     ...rows(grove.flushes, (node) => `flushes of the ${node}`, { atMost: 50 }),
     row('processor time (s)', processorSeconds(grove.file)),
-    row('processor time ÷ 0.7.0', processorSeconds(grove.file) / processorSeconds(earlier.file), {
-      atMost: 1.1,
+    row(`processor time ÷ ${released}`, processorSeconds(grove.file) / processorSeconds(earlier.file), {
+      atMost: noWorse,
     }),
     row(
-      "the leader's processor time ÷ 0.7.0",
+      `the leader's processor time ÷ ${released}`,
       grove.file.leader.processorMs / earlier.file.leader.processorMs,
-      { atMost: 0.5 },
+      { atMost: noWorse },
     ),
     row('written (MB)', writtenMegabytes(grove.file)),
-    row('written ÷ 0.7.0', writtenMegabytes(grove.file) / writtenMegabytes(earlier.file), {
-      atMost: 1.3,
+    row(`written ÷ ${released}`, writtenMegabytes(grove.file) / writtenMegabytes(earlier.file), {
+      atMost: noWorse,
     }),
-    row('written for a changed value, 0.7.0 (MB)', writtenMegabytes(earlier.value)),
+    row(`written for a changed value, ${released} (MB)`, writtenMegabytes(earlier.value)),
     row('written for a changed value (MB)', writtenMegabytes(grove.value), { atMost: 2 }),
   ],
   'many-files': ({ few, many, refusalSeconds }, { files }) => [
@@ -100,7 +97,7 @@ const rowsOf = {
   ],
   'small-files': (figures, { files }) => [
     ...bothBuilds(figures, "the leader's private memory at first (MiB)", ({ beforeMiB }) => beforeMiB),
-    ...bothBuilds(figures, `after serving ${files} files (MiB)`, ({ afterMiB }) => afterMiB, 0.5),
+    ...bothBuilds(figures, `after serving ${files} files (MiB)`, ({ afterMiB }) => afterMiB, noWorse),
   ],
   program: besideRsync(1.25, 0.5),
   'large-program': besideRsync(1.25, 0.75),
@@ -131,8 +128,8 @@ const rowsOf = {
   ],
   'idle-site': (figures) => [
     ...bothBuilds(figures, 'health checks', ({ checks }) => checks),
-    ...bothBuilds(figures, 'processor time (ms)', ({ processorMs }) => processorMs, 0.45),
-    ...bothBuilds(figures, 'mean resident memory (MiB)', ({ meanMiB }) => meanMiB, 1.3),
+    ...bothBuilds(figures, 'processor time (ms)', ({ processorMs }) => processorMs, noWorse),
+    ...bothBuilds(figures, 'mean resident memory (MiB)', ({ meanMiB }) => meanMiB, noWorse),
     ...bothBuilds(figures, 'most resident memory in a release (MiB)', ({ releaseMiB }) => releaseMiB),
   ],
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [
@@ -152,8 +149,6 @@ export async function benchFiles({ files: settings }, log, parts = Object.keys(r
   if (lack !== null) return { title, tables: [], notes: [`Left out. It needs ${lack}`], data: null };
   // All releases are built first, so that a failed download stops the run before anything is measured.
   const releases = parts.map((part) => settings[part].software && releasesOf(settings[part].software));
-  if (parts.includes('many-changed') || parts.includes('idle-site')) buildReleased(undefined, '0.7.0');
-  if (parts.includes('small-files')) buildReleased(undefined, '0.9.0');
   const [data, cells] = [{}, []];
   for (const [index, part] of parts.entries()) {
     log(`files: ${part}`);

@@ -1,7 +1,9 @@
 /** The memory that a leader keeps after it has served many small files. It depends on the Node, so both builds run on that of the package. */
+
 import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { builds } from '../lib/builds.mjs';
 import { sleep } from '../lib/time.mjs';
 import { Machine } from '../scale/daily/machine.mjs';
 import { Kiosk, limitMs, newFolder, rootOf } from './kiosk.mjs';
@@ -9,7 +11,7 @@ import { Kiosk, limitMs, newFolder, rootOf } from './kiosk.mjs';
 /** For each build: the leader's private memory in MiB, before the release and `calmMs` after it. */
 export async function measureSmallFiles(_machine, { files, calmMs, releases: [packages] }) {
   const figures = {};
-  for (const build of ['0.9.0', 'grove']) {
+  for (const build of builds) {
     const kiosk = new Kiosk();
     writeTexts(kiosk.source, files);
     const [leader, site] = [packagedMachine(build, packages), new Machine(newFolder(), build)];

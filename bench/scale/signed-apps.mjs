@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { fileOf } from '../lib/builds.mjs';
+import { fileOf, released } from '../lib/builds.mjs';
 import { sleep } from '../lib/time.mjs';
 
 const [membersCount, appsCount, rounds, warmUps] = [2_000, 20, 20, 5];
@@ -114,7 +114,7 @@ async function serve(root, dataDir) {
   const facts = { seq, hash, lost: [], problems: [], apps: { followed: appsCount, waiting: 0, failing: 0 } };
   const follows = ['greeting', ...set.map(({ name }) => name)];
   const details = {
-    program: '0.3.0',
+    program: released,
     boot: '1',
     hasSigners: true,
     conflicts: [],

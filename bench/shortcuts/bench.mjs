@@ -1,6 +1,6 @@
 /** Measures code that is written for speed beside its plain form. A shortcut that saves less than a tenth should be deleted. */
 import { hash } from 'node:crypto';
-import { fileOf } from '../lib/builds.mjs';
+import { fileOf, released } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { median } from '../lib/statistics.mjs';
 
@@ -8,7 +8,7 @@ const protocol = (path) => import(fileOf('grove', `src/protocol/${path}.js`));
 const { canonicalBytes } = await protocol('encoding/canonical');
 const { printPayload } = await protocol('encoding/print-payload');
 const { readCanonicalObject } = await protocol('encoding/read-canonical');
-const { recordWith } = await protocol('gossip/by-fingerprint');
+const { recordWith } = await protocol('reports/by-fingerprint');
 const { diffCanonical, patchedPayload } = await protocol('payload/payload-patch');
 
 const cases = {
@@ -29,7 +29,7 @@ const cases = {
     return { plain: () => ({ ...book, [row.fp]: row }), shortcut: () => recordWith(book, [[row.fp, row]]) };
   },
   'add progress to each listed member with `Object.assign`, instead of a spread': (members) => {
-    const progress = { last_seq: 7, state: 'off', since: null, text: 'off', lost: null, program: '0.3.0' };
+    const progress = { last_seq: 7, state: 'off', since: null, text: 'off', lost: null, program: released };
     return {
       plain: () => members.map((row) => ({ ...row, ...progress })),
       shortcut: () => members.map((row) => Object.assign({}, row, progress)),

@@ -1,4 +1,5 @@
 /** `part.mjs NAME SETTINGS`, as the first process of its own namespaces: prints one figure for each build as JSON. All its programs end with it. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -9,6 +10,7 @@ import { listening } from '../field/groves.mjs';
 import { openInternet } from '../field/internet.mjs';
 import { Kiosk, newFolder, rootOf } from '../files/kiosk.mjs';
 import { laptopOf } from '../files/resting.mjs';
+import { builds } from '../lib/builds.mjs';
 import { startDaemon } from '../lib/daemon.mjs';
 import { median } from '../lib/statistics.mjs';
 import { sleep, until } from '../lib/time.mjs';
@@ -17,9 +19,7 @@ const { rounds, leaders, seconds } = JSON.parse(process.argv[3]);
 const machine = await openInternet(0);
 const measure = { report: measureReport, restart: measureRestart, bytes: measureBytes }[process.argv[2]];
 // All parts mostly wait, so both builds run at the same time.
-const figures = await Promise.all(
-  ['0.8.0', 'grove'].map(async (build, index) => [build, await measure(build, index)]),
-);
+const figures = await Promise.all(builds.map(async (build, index) => [build, await measure(build, index)]));
 process.stdout.write(JSON.stringify(Object.fromEntries(figures)), () => process.exit(0));
 
 async function measureReport(build) {

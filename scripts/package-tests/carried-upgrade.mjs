@@ -1,7 +1,9 @@
 /** Grove upgrades itself from a package that travels through the grove: on a site behind NAT, and on the leader. */
+
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { released } from '../releases.mjs';
 import { Router, tryEach, until } from './machines.mjs';
 import { foundGrove, makeImage, readRecipe } from './recipes.mjs';
 import { packageOf, repack } from './signed-apps.mjs';
@@ -20,10 +22,10 @@ fi`;
 /**
  * @param {import('./machines.mjs').Site} site
  * @param {string} deb
- * @param {string} released the package of 0.13.0, with which both machines begin
+ * @param {string} releasedDeb the package of the last release, with which both machines begin
  */
-export async function tryCarriedUpgrade(site, deb, released = packReleased(deb, site.place, '0.13.0')) {
-  const image = makeImage(site, released, 'released-image');
+export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(deb, site.place)) {
+  const image = makeImage(site, releasedDeb, 'released-image');
   const [office, clinic] = await Promise.all([
     site.boot('office', 90, image),
     site.boot('clinic', 92, image, new Router(91)),
@@ -50,7 +52,7 @@ export async function tryCarriedUpgrade(site, deb, released = packReleased(deb, 
   const publish = 'seedling-ctl set app-upgrade-grove --kind app --file upgrade-grove.yaml';
   const tries = () => clinic.run("grep -c ' upgrade grove-node.*[.]1$' /var/log/dpkg.log");
   const before = packageOf(clinic);
-  assert.equal(await clinic.run('seedlingd --version'), '0.13.0');
+  assert.equal(await clinic.run('seedlingd --version'), released);
   const newer = await sign(1);
 
   await tryEach(site, {

@@ -19,13 +19,13 @@ const carried = [
   'grove-node_arm64.deb',
 ];
 
-it.each(['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0'] as const)(
+it.each(['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (release) => {
     const archive = fileURLToPath(new URL(`../released/recipes-${release}.tar.gz`, import.meta.url));
     const { path, remove } = temporaryDirectory();
     onTestFinished(remove);
-    unpackReleased(`${path}/released`, '0.13.0');
+    unpackReleased(`${path}/released`);
     const released = createRequire(`${path}/released/dist/src/apps/`);
     const recipes = execFileSync('tar', ['-xvzf', archive, '-C', path], { encoding: 'utf8' })
       .split('\n')

@@ -23,7 +23,7 @@ it('each site ends the week with the newest green commit', { timeout: 8 * deadli
   const [first, ...sites] = await Promise.all([
     place.start('office'),
     place.start('one'),
-    place.start('two', { program: unpackReleased(place.directory('released'), '0.13.0') }),
+    place.start('two', { program: unpackReleased(place.directory('released')) }),
     place.start('three'),
   ]);
   let leader = first;

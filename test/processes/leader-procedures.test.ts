@@ -34,7 +34,7 @@ let program: string;
 
 beforeAll(() => {
   unpacked = createPlace();
-  program = unpackReleased(unpacked.directory('released'), '0.13.0');
+  program = unpackReleased(unpacked.directory('released'));
 });
 afterAll(() => unpacked.clear());
 

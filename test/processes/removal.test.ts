@@ -46,7 +46,7 @@ async function agreeOn(leader: Daemon, ...others: Daemon[]): Promise<void> {
 
 // g[verify removal.revoke] g[verify removal.key-problem] g[verify removal.no-take-over] g[verify terms.heard]
 it('a grove with a released member agrees on its leader after each removal and takeover', async () => {
-  const program = unpackReleased(place.directory('released'), '0.13.0');
+  const program = unpackReleased(place.directory('released'));
   const [founder, standby, old] = await Promise.all([
     place.start('founder'),
     place.start('standby'),

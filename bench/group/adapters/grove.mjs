@@ -15,7 +15,7 @@ let loaded;
 
 async function load(build) {
   const daemon = (path) => import(fileOf(build, `src/daemon/${path}.js`));
-  (await daemon('program/heap')).keepHeapSmall();
+  (await import(fileOf(build, 'src/heap/index.js'))).keepHeapSmall();
   // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
   // The library of 0.13.0 is not its daemon's bundle.
   const node = await daemon(build === released ? 'bundled/start-node' : 'index');

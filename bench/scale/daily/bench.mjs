@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { buildReleased, fleetRelease } from '../../lib/builds.mjs';
+import { builds, noWorse, released } from '../../lib/builds.mjs';
 import { figure, table, verdict } from '../../lib/report.mjs';
 import { whyNoNamespace } from '../../network/namespace.mjs';
 import { buildFleet } from './fleet.mjs';
@@ -13,11 +13,10 @@ const kbits = 256;
 
 /** Returns a section of the report. */
 export async function benchDailyWork({ members: [, sites], commands, publishes }, log) {
-  buildReleased(undefined, '0.8.0');
   const root = mkdtempSync(join(tmpdir(), 'daily-'));
   const noNamespace = whyNoNamespace();
   const measures = {
-    released: () => measureChanges(root, fleetRelease, commands),
+    earlier: () => measureChanges(root, released, commands),
     changes: () => measureChanges(root, 'grove', commands),
     blocks: () => measureBlocks(root, commands),
     starts: async () => [
@@ -26,13 +25,13 @@ export async function benchDailyWork({ members: [, sites], commands, publishes }
     ],
     backups: () => measureBackups(root),
     line: () => (noNamespace === null ? measureSlowLine(root, { sites, kbits }) : null),
-    small: () => measureSmallGrove(root, [fleetRelease, 'grove'], publishes),
-    many: () => measureSmallGrove(root, ['0.8.0', 'grove'], publishes / 10, 1_000),
+    small: () => measureSmallGrove(root, builds, publishes),
+    many: () => measureSmallGrove(root, builds, publishes / 10, 1_000),
   };
   const data = {};
   try {
     log(`scale: building a fleet of ${sites} sites with a full history`);
-    await buildFleet(root, sites, fleetRelease);
+    await buildFleet(root, sites, released);
     for (const [name, measure] of Object.entries(measures)) {
       data[name] = await measure();
       log(`scale: daily work, ${name}: ${JSON.stringify(data[name])}`);
@@ -49,25 +48,25 @@ export async function benchDailyWork({ members: [, sites], commands, publishes }
 
 function tablesOf(
   sites,
-  { released, changes, blocks: { set, ...blocks }, starts, backups, line, small, many },
+  { earlier, changes, blocks: { set, ...blocks }, starts, backups, line, small, many },
 ) {
-  const changeRow = (name, key, atMost) => ratioRow(name, released[key], changes[key], atMost);
+  const changeRow = (name, key) => ratioRow(name, earlier[key], changes[key], noWorse);
   return [
     table(
-      [`daily work with ${sites} sites`, `${fleetRelease} (ms)`, 'grove (ms)', 'ratio'],
+      [`daily work with ${sites} sites`, `${released} (ms)`, 'grove (ms)', 'ratio'],
       [
-        changeRow('`apply` of one changed value, command and leader', 'applyMs', 0.4),
-        changeRow("the same, first after the leader's start", 'firstApplyMs', 0.4),
-        changeRow('`set` of a shared value, leader', 'setMs', 0.7),
-        changeRow("`set` of a site's value, leader", 'setOwnMs', 0.7),
+        changeRow('`apply` of one changed value, command and leader', 'applyMs'),
+        changeRow("the same, first after the leader's start", 'firstApplyMs'),
+        changeRow('`set` of a shared value, leader', 'setMs'),
+        changeRow("`set` of a site's value, leader", 'setOwnMs'),
         ...['leader', 'member'].map((node, index) =>
           ratioRow(`a publish in a grove of two, ${node}`, small[0][index], small[1][index], 1.03),
         ),
       ],
     ),
     table(
-      ['a grove of two', '0.8.0 (ms)', 'grove (ms)', 'ratio'],
-      [ratioRow('a change of 1,000 shared params, leader', many[0][0], many[1][0], 1)],
+      ['a grove of two', `${released} (ms)`, 'grove (ms)', 'ratio'],
+      [ratioRow('a change of 1,000 shared params, leader', many[0][0], many[1][0], noWorse)],
     ),
     table(
       ['longest block of the leader', '`set` (ms)', 'this command (ms)', 'ratio'],

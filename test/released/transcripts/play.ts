@@ -1,4 +1,4 @@
-/** Plays the session on real nodes, with the programs of a release or with today's, and keeps what a script could rely on. */
+/** Plays the session on real nodes, with the release's programs or with today's, and keeps what a script could rely on. */
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -11,7 +11,7 @@ import { jsonFacts, textFacts } from './facts.ts';
 import { files, nodes } from './session.ts';
 
 export interface Programs {
-  /** A release's `seedlingd.js`. Default: today's. */
+  /** The release's `seedlingd.js`. Default: today's. */
   readonly daemon?: string;
   runCtl(argv: readonly string[], io: CtlIo): Promise<number>;
 }
@@ -56,7 +56,7 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
     const transcript: Transcript[number][] = [];
     for (const step of steps) {
       if (step.startsWith('wait')) {
-        await playWait(step, daemons, programs.daemon !== undefined);
+        await playWait(step, daemons);
         continue;
       }
       const [, node = '', line = '', target] = /^(\S+): (.*?)(?: > ~\/(\S+))?$/.exec(step) ?? [];
@@ -83,19 +83,14 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
   }
 }
 
-async function playWait(
-  step: string,
-  daemons: ReadonlyMap<string, Daemon>,
-  isRecording: boolean,
-): Promise<void> {
+async function playWait(step: string, daemons: ReadonlyMap<string, Daemon>): Promise<void> {
   const office = daemons.get('office') as Daemon;
   if (step === 'wait for the apps of clinic-7') return untilAppsAreReported(daemons);
   if (step === 'wait until no member is silent') return untilNoMember(office, isSilent);
   await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
   if (step === 'wait') await untilAppsAreReported(daemons);
-  // `grove peers` takes `program` from the members' reports. A recording skips this wait, because the first release has no `rollout`.
-  if (step.endsWith('report') || (step === 'wait' && !isRecording))
-    await untilNoMember(office, hasNotReported);
+  // `grove peers` takes `program` from the members' reports.
+  if (step.endsWith('report') || step === 'wait') await untilNoMember(office, hasNotReported);
 }
 
 interface ListedMember {
@@ -106,8 +101,8 @@ interface ListedMember {
 const hasNotReported = ({ state, heard_at }: ListedMember) => heard_at === null && state !== 'revoked';
 
 /**
- * In the leader's first minute, `rollout` lists the re-invited `spare` as `silent`, without `actions`. The transcripts were recorded
- * after that minute, and have `actions` for `spare`. A fast machine must wait for the minute to end.
+ * In the leader's first minute, `rollout` lists the re-invited `spare` as `silent`, without `actions`. The recording and
+ * the replay both wait for that minute to end, so that a fast machine and a slow one print the same.
  */
 const isSilent = ({ state }: ListedMember) => state === 'silent';
 
@@ -119,12 +114,12 @@ async function untilNoMember(leader: Daemon, matches: (member: ListedMember) => 
   await vi.waitFor(async () => expect(await matching()).toEqual([]), { timeout: deadlineMs, interval: 100 });
 }
 
-/** What a publish says of a param's followers depends on the site's report. Releases without `apps fleet` say nothing of them. */
+/** What a publish says of a param's followers depends on the site's report. */
 async function untilAppsAreReported(daemons: ReadonlyMap<string, Daemon>): Promise<void> {
   const apps = (await daemons.get('clinic-7')?.ask('apps', 'list')) as { app: string }[];
   const unreported = async () => {
-    const fleet = await daemons.get('office')?.ctl('--json', 'apps', 'fleet');
-    const reported: typeof apps = fleet?.exitCode === 0 ? JSON.parse(fleet.stdout).apps : apps;
+    const fleet = await daemons.get('office')?.ask('apps', 'fleet');
+    const reported = (fleet as { apps: typeof apps }).apps;
     return apps.filter(({ app }) => !reported.some((known) => known.app === app));
   };
   await vi.waitFor(async () => expect(await unreported()).toEqual([]), {
@@ -161,7 +156,7 @@ async function statusOf(daemon: Daemon | undefined): Promise<Status> {
   return (await daemon?.ask('grove', 'status')) as unknown as Status;
 }
 
-/** Until the members have one version, and no app has anything left to do. The first release has no `rollout` to ask. */
+/** Until the members have one version, and no app has anything left to do. */
 async function untilAtRest(daemons: ReadonlyMap<string, Daemon>, leader = 'office'): Promise<void> {
   const busy = async () => {
     const members = (await Promise.all([...daemons.values()].map(statusOf))).filter(
