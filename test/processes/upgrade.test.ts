@@ -1,15 +1,31 @@
 /** A grove of the released version that is upgraded while it runs, one node after the other. */
 
+import { execFile } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Json } from '../../src/protocol/types.ts';
+import { makeSigningKey } from '../apps/signing-key.ts';
 import { variations } from '../long-run.ts';
-import { type Release, unpackReleased } from '../released/program.ts';
+import { unpackReleased } from '../released/program.ts';
 import type { AppAnswer } from './apps-support.ts';
-import { createPlace, type Daemon, deadlineMs, type Place, type Watch } from './support.ts';
+import {
+  confirmWithin,
+  createPlace,
+  ctlProgram,
+  type Daemon,
+  deadlineMs,
+  type Place,
+  type Watch,
+} from './support.ts';
 
-const releases: readonly Release[] = ['0.13.0'];
 const names = ['leader', 'office', 'clinic'] as const;
 type Name = (typeof names)[number];
+type Way = [title: string, order: Name[]];
+const leaderFirst: Way = ['leader first', ['leader', 'office', 'clinic']];
+const leaderLast: Way = ['leader last', ['clinic', 'office', 'leader']];
 
 /**
  * Longest time from a node's ready line to its links, as events tell it in whole seconds. Links come back within a tenth of a
@@ -35,15 +51,10 @@ describe('a grove of the released version', () => {
   });
   afterEach(() => place.clear());
 
-  it.each(
-    variations<[string, Name[]]>(
-      ['leader first', ['leader', 'office', 'clinic']],
-      ['leader last', ['clinic', 'office', 'leader']],
-    ).flatMap((way) => releases.map((release) => [release, ...way] as const)),
-  )(
-    'keeps its links and values when it is upgraded from %s node by node, the %s',
-    async (release, _title, order) => {
-      const released = unpackReleased(place.directory('released'), release);
+  it.each(variations(leaderFirst, leaderLast))(
+    'keeps its links and values when it is upgraded node by node, the %s',
+    async (_title, order) => {
+      const released = unpackReleased(place.directory('released'));
       const started = await Promise.all(
         names.map(async (name): Promise<[Name, Node]> => {
           const daemon = await place.start(name, { program: released });
@@ -102,7 +113,120 @@ describe('a grove of the released version', () => {
     },
     4 * deadlineMs,
   );
+
+  it.each([leaderFirst, leaderLast])(
+    "goes on with its app, its secret and a trial, the %s, and each command line operates the other's node",
+    async (_title, order) => {
+      const released = unpackReleased(place.directory('released'));
+      const env = { SEEDLING_APP_SIGNERS: place.directory('app-signers') };
+      const upgraded = new Set<Name>();
+      const start = (name: Name, listen?: readonly string[]) =>
+        place.start(name, {
+          env,
+          ...(listen && { listen }),
+          ...(!upgraded.has(name) && { program: released }),
+        });
+      const daemons = {
+        leader: await start('leader'),
+        office: await start('office'),
+        clinic: await start('clinic'),
+      };
+      /** Runs the command line of the release that the node does not run. */
+      const run = async (name: Name, ...words: string[]) => {
+        const program = upgraded.has(name) ? join(dirname(released), '../cli/seedling-ctl.js') : ctlProgram;
+        const argv = [program, '--data-dir', place.directory(name), ...words];
+        const options = {
+          env: { ...env, PATH: process.env.PATH, XDG_CACHE_HOME: '/dev/null' },
+          cwd: place.path,
+        };
+        return (await promisify(execFile)(process.execPath, argv, options)).stdout;
+      };
+      const write = (name: string, text: string) => writeFileSync(place.directory(name), text);
+      const sites = ['office', 'clinic'] as const;
+      const served = (file: string) =>
+        sites.map((site) => readFileSync(place.directory(`www-${site}/${file}`), 'utf8'));
+      const key = makeSigningKey(place.path);
+      const deploy = async (page: string) => {
+        write('index.html', page);
+        for (const site of sites) {
+          write(`${site}.yaml`, shopOf(place.directory(`www-${site}`)));
+          await run('leader', 'apps', 'deploy', `${site}.yaml`, '--key', key.file, '--on', site, '--yes');
+        }
+      };
+      const setPassword = (password: string) => {
+        write('password', password);
+        const readers = sites.flatMap((site) => ['--for', site]);
+        return run(
+          'leader',
+          'set',
+          'password',
+          '--kind',
+          'password',
+          '--file',
+          'password',
+          ...readers,
+          '--wait',
+        );
+      };
+      const settle = () => run('leader', 'rollout', '--wait', '--all');
+
+      await run('leader', 'init', '--label', 'leader');
+      await run('leader', 'apps', 'trust', `${key.file}.pub`);
+      for (const site of sites) {
+        const { invite } = JSON.parse(
+          await run('leader', '--json', 'invite', daemons[site].fingerprint, site),
+        );
+        await run(site, 'join', invite);
+      }
+      await run('leader', 'set', 'host', 'db-0', '--wait', '--all');
+      await setPassword('secret-0');
+      await deploy('page 0');
+
+      for (const [step, name] of order.entries()) {
+        const next = step + 1;
+        // The trial begins before this node's upgrade, and ends after it.
+        await run('leader', 'set', 'host', `db-${next}`, '--try-on', 'clinic', '--bake', '1s', '--wait');
+        const runs = served('runs');
+        await daemons[name].stop();
+        upgraded.add(name);
+        daemons[name] = await start(name, daemons[name].listening);
+        await settle();
+        expect(served('runs'), `the upgrade of ${name} runs no command`).toEqual(runs);
+        expect(served('shop.conf')).toEqual([`db-${step} secret-${step}`, `db-${next} secret-${step}`]);
+
+        if (name === 'leader') await run('leader', 'trial', 'resume');
+        await expect.poll(() => run('leader', '--json', 'trial')).toMatch(/"state": ?"passed"/);
+        await run('leader', 'trial', 'promote', '--wait');
+        await setPassword(`secret-${next}`);
+        await deploy(`page ${next}`);
+        expect(served('shop.conf')).toEqual(sites.map(() => `db-${next} secret-${next}`));
+        expect(served('index.html')).toEqual(sites.map(() => `page ${next}`));
+        expect(await run(name, 'get', 'host')).toBe(`db-${next}\n`);
+        for (const view of ['status', 'members', 'history', 'params', 'apps list'])
+          expect(await run(name, ...view.split(' '))).not.toBe('');
+      }
+      await run('leader', 'apps', 'rollback', 'shop', '--on', 'clinic', '--yes');
+      expect(served('index.html')).toEqual(['page 3', 'page 2']);
+      expect(await run('leader', 'apps', 'fleet')).toContain('shop');
+      expect(await run('clinic', 'apps', 'show', 'shop')).toContain('idle');
+    },
+    8 * deadlineMs,
+  );
 });
+
+/** The sites share this machine, so each has a definition with its own directory. */
+function shopOf(www: string): string {
+  return `app: shop
+user: ${userInfo().username}
+params: [{name: host}, {name: password, secret: true}]
+follow: {host: host, password: password}
+render:
+  - {source: index.html, target: ${www}/index.html, make_directory: true}
+  - {template: "{{host}} {{password}}", target: ${www}/shop.conf, mode: "0600", make_directory: true}
+on_change: [/bin/sh, -c, "echo ran >>${www}/runs"]
+confirm: {command: [/bin/true], within: ${confirmWithin}}
+`;
+}
 
 async function formGrove(nodeOf: (name: Name) => Node): Promise<void> {
   const leader = nodeOf('leader').watch;
