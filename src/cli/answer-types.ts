@@ -1,7 +1,6 @@
 /** Names for the parts of answers that several commands print. All come from the contract of the operator interface. */
 
 import type { AnswerOf, ValueSource } from '../operator/index.ts';
-import type { NextSteps } from '../protocol/index.ts';
 
 export type GroveStatusAnswer = AnswerOf<'/grove/status'>;
 export type RolloutAnswer = AnswerOf<'/grove/rollout'>;
@@ -27,42 +26,3 @@ type Printed<Row, Needed extends keyof Row = never> = { readonly [Field in Neede
 type FieldOf<Row> = Row extends unknown ? keyof Row : never;
 type ValueOf<Row, Field> = Row extends unknown ? Row[Field & keyof Row] : never;
 type Widened<Value> = Value extends string ? string : Value extends boolean ? boolean : Value;
-
-/**
- * A whole answer as a printing function takes it. At any
- * depth a field is optional unless it is `Needed`, and takes any word. Lists of actions stay as they are.
- */
-export type Shown<Answer, Needed extends string> = Answer extends string
-  ? string
-  : Answer extends NextSteps['actions']
-    ? Answer
-    : Answer extends readonly (infer Row)[]
-      ? readonly Shown<Row, Needed>[]
-      : Answer extends object
-        ? { readonly [Field in keyof Answer as Extract<Field, Needed>]: Shown<Answer[Field], Needed> } & {
-            readonly [Field in keyof Answer as Exclude<Field, Needed>]?:
-              | Shown<Answer[Field], Needed>
-              | undefined;
-          }
-        : Answer;
-
-export type ShownStatus = Shown<
-  GroveStatusAnswer,
-  | 'is_member'
-  | 'state'
-  | 'role'
-  | 'grove_id'
-  | 'leader_fp'
-  | 'members_count'
-  | 'params_count'
-  | 'connected_peers'
-  | 'problems'
-  | 'message'
-  | 'bytes_left'
-  | 'bytes_max'
-  | 'members_left'
->;
-export type ShownRollout = Shown<
-  RolloutAnswer,
-  'sentences' | 'members' | 'text' | 'mood' | 'label' | 'state'
->;

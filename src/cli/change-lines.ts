@@ -24,8 +24,7 @@ export function showChanges(
   linesOf = valueChange,
 ): void {
   for (const change of withRenames(changes).filter((one) => !isOfGroupList(one)))
-    for (const line of describe(change, output.style.terminal ? namingReleases(change, linesOf) : linesOf))
-      output.line(`${indent}${line}`);
+    for (const line of describe(change, namingReleases(change, linesOf))) output.line(`${indent}${line}`);
   for (const line of groupLists(changes)) output.line(`${indent}${line}`);
 }
 
@@ -51,11 +50,10 @@ function namingReleases(
 
 /** Whom a change or a retry concerns. */
 export function showConcerned(
-  { line, style }: Output,
+  { line }: Output,
   { concerns = [], retry }: Pick<PublishedAnswer, 'concerns' | 'retry'>,
 ): void {
-  const texts = style.terminal === undefined ? concerns.map(({ text }) => text) : groupedConcerns(concerns);
-  for (const text of texts) line(safe(text, sentenceCharactersMax));
+  for (const text of groupedConcerns(concerns)) line(safe(text, sentenceCharactersMax));
   if (retry === undefined) return;
   const { failing, held } = retry;
   if (failing.length > 0) line(`asked to try again: ${labelList(failing.map(({ label }) => label))}`);

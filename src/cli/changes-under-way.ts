@@ -28,16 +28,9 @@ export class ChangesUnderWay {
 
   /** Sends a request; one with a `request_id` can be withdrawn until it is answered. */
   async request(client: OperatorClient, method: string, params: Params): Promise<Answer> {
-    const { request_id: name, ...unnamed } = params;
+    const { request_id: name } = params;
     if (typeof name !== 'string') return client.request(method, params);
     if (this.#interrupted?.aborted) return refusalOf('withdrawn');
-    const answer = await this.#requestNamed(client, method, params, name);
-    // A node of an earlier version refuses the field before it does anything.
-    const isUnknown = !answer.ok && answer.reason.details?.field === 'request_id';
-    return isUnknown ? client.request(method, unnamed) : answer;
-  }
-
-  async #requestNamed(client: OperatorClient, method: string, params: Params, name: string): Promise<Answer> {
     const explain = setTimeout(() => this.#note(waiting), explainAfterMs);
     const answer = client.request(method, params);
     this.#answers.set(name, answer);

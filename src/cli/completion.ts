@@ -20,22 +20,19 @@ import { safe } from './output.ts';
 /** A person waits at the keyboard. */
 const timeouts = { connectTimeoutMs: 600, answerTimeoutMs: 2_000 };
 
-/** The methods whose answers are lists with the names in `field`. A released node has only some of them. */
+/** The methods whose answers are lists with the names in `field`. */
 const lists: {
-  readonly [placeholder: string]: { readonly methods: readonly string[]; readonly field: string };
+  readonly [placeholder: string]: { readonly method: string; readonly field: string };
 } = {
-  param: namesIn(['/grove/values', '/grove/params'], 'name'),
-  member: namesIn(['/grove/members'], 'label'),
-  group: namesIn(['/grove/groups'], 'name'),
-  app: namesIn(['/apps/list'], 'app'),
-  key: namesIn(['/keys/list'], 'label'),
+  param: namesIn('/grove/values', 'name'),
+  member: namesIn('/grove/members', 'label'),
+  group: namesIn('/grove/groups', 'name'),
+  app: namesIn('/apps/list', 'app'),
+  key: namesIn('/keys/list', 'label'),
 };
 
-function namesIn<Name extends MethodName>(
-  methods: readonly Name[],
-  field: string & keyof RowOf<AnswerOf<Name>>,
-) {
-  return { methods, field };
+function namesIn<Name extends MethodName>(method: Name, field: string & keyof RowOf<AnswerOf<Name>>) {
+  return { method, field };
 }
 
 type RowOf<List> = List extends readonly (infer Row)[] ? Row : never;
@@ -92,11 +89,8 @@ export async function namesFor(
       ? column((app.value as AnswerOf<'/apps/show'>).params, 'name' satisfies keyof AppParamView)
       : [];
   }
-  for (const method of list.methods) {
-    const answer = await client.request(method);
-    if (answer.ok) return column(answer.value, list.field);
-  }
-  return [];
+  const answer = await client.request(list.method);
+  return answer.ok ? column(answer.value, list.field) : [];
 }
 
 function column(rows: unknown, field: string): readonly string[] {

@@ -66,6 +66,7 @@ export class PageConnection {
 }
 
 function isLasting(error: Error): boolean {
-  if (error instanceof OperatorError) return ['unauthorized', 'wrong_fingerprint'].includes(error.failure);
+  if (error instanceof OperatorError)
+    return ['unauthorized', 'wrong_fingerprint', 'node_too_old'].includes(error.failure);
   return !(error instanceof CtlError);
 }

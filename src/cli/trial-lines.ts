@@ -2,19 +2,14 @@
 
 import { withoutRepeats } from '../protocol/index.ts';
 import { naturalOrder } from '../text/index.ts';
-import type { Shown, TrialAnswer } from './answer-types.ts';
+import type { TrialAnswer } from './answer-types.ts';
 import { furtherOutputs, showFailure } from './failure-lines.ts';
 import { memberTable, type Output, safe, sentenceCharactersMax, table, terminalText } from './output.ts';
 
-type ShownTrial = Shown<
-  Pick<TrialAnswer, 'state' | 'text' | 'next' | 'members' | 'waves'>,
-  'state' | 'text' | 'next' | 'members' | 'label'
-> &
-  Pick<TrialAnswer, 'outputs' | 'failures' | 'note'>;
 type Failures = NonNullable<TrialAnswer['failures']>;
 
 /** The node's sentence about the trial, its members, and the operator's next step. */
-export function showTrial(output: Output, trial: ShownTrial): void {
+export function showTrial(output: Output, trial: TrialAnswer): void {
   const { state, text, next, note, outputs = [] } = trial;
   // A terminal gets each failure as a block, in place of the reason in the sentence.
   const { terminal } = output.style;
@@ -39,7 +34,7 @@ function emphasisOf(state: string): 'bad' | 'good' | 'strong' {
   return ['passed', 'promoted'].includes(state) ? 'good' : 'strong';
 }
 
-function showWaves(output: Output, { waves = [] }: ShownTrial): void {
+function showWaves(output: Output, { waves = [] }: TrialAnswer): void {
   const rows = waves.map((wave, index) => [
     `${index + 1}: ${wave.name}`,
     wave.state,
@@ -51,7 +46,7 @@ function showWaves(output: Output, { waves = [] }: ShownTrial): void {
 /** A row does not repeat a failure, or the reason that `headline` gives. */
 function showMembers(
   output: Output,
-  { members }: ShownTrial,
+  { members }: TrialAnswer,
   shownFailures: Failures,
   headline: string,
 ): void {

@@ -170,7 +170,6 @@ function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): 
     'Members that report an unhealthy app; 0 on other nodes than the leader.',
     () => rollout()?.unhealthy ?? 0,
   );
-  gauge('grove_rollout_older_members', 'Always 0.', () => 0);
   gauge('grove_rollout_through', 'Whether this node leads and every reachable member is up to date.', () =>
     rollout()?.isThrough === true ? 1 : 0,
   );

@@ -12,6 +12,7 @@ export type OperatorFailure =
   | 'unknown_host'
   | 'local_files'
   | 'lost'
+  | 'node_too_old'
   | 'bad_answer';
 
 export class OperatorError extends Error {

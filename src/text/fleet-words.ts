@@ -21,15 +21,15 @@ const words: { readonly [state: string]: string } = {
   unwatched: 'without health monitoring',
 };
 
-export function fleetStateWord(state: string, isPiped = false): string {
-  return isPiped && state === 'unwatched' ? 'not watched' : (words[state] ?? state);
+export function fleetStateWord(state: string): string {
+  return words[state] ?? state;
 }
 
-/** What JSON and a pipe have in `runs` for an app that has taken no version. */
+/** What JSON has in `runs` for an app that has taken no version. */
 export const runsNoValue = 'no value of the grove';
 
-export function runsWords(runs: string, isPiped = false): string {
-  return runs === runsNoValue && !isPiped ? 'nothing from the leader' : runs;
+export function runsWords(runs: string): string {
+  return runs === runsNoValue ? 'nothing from the leader' : runs;
 }
 
 /** A retry may end this state. */

@@ -170,7 +170,7 @@ describe('a command of apps', () => {
     await done('apps param set web key hunter2');
     await done('grove map web greeting hail');
     expect(await done('apps list')).toMatch(
-      /^APP +STATE +GENERATION +PARAMS +REMARK\nweb +not-installed +3 +3 \(1 bound\)/,
+      /^APP +STATE +GENERATION +PARAMS +REMARK\nweb +not-installed +3 +3 \(1 following\)/,
     );
     const shown = await done('apps show web');
     expect(shown).toMatch(/greeting +text +hello +follows hail/);

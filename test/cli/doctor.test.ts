@@ -29,7 +29,11 @@ const linked = {
   protocol_version: 2,
 };
 const findings = (changed: object = {}, peers: readonly object[] = []) =>
-  nodeFindings({ status: { ...status, ...changed }, rollout: null, peers: peers as (typeof linked)[] });
+  nodeFindings({
+    status: { ...status, ...changed },
+    rollout: { sentences: [] },
+    peers: peers as (typeof linked)[],
+  });
 
 // i[verify ctl.doctor]
 it('says in which direction the clocks differ, from a minute on', () => {
@@ -47,7 +51,7 @@ it('says in which direction the clocks differ, from a minute on', () => {
 });
 
 // i[verify ctl.doctor]
-it('names members without a link and those with an earlier program', () => {
+it('names members without a link', () => {
   const away = {
     ...linked,
     label: 'clinic-4',
@@ -62,16 +66,6 @@ it('names members without a link and those with an earlier program', () => {
       state: 'good',
       message: '1 of 2 other members linked; without a link: clinic-4 (timed out)',
     },
-  ]);
-});
-
-// i[verify ctl.doctor]
-it('reads the answer of an earlier node, which says less', () => {
-  const { addresses: _addresses, carriers: _carriers, leader_clock_ahead_secs: _clock, ...earlier } = status;
-  const found = nodeFindings({ status: earlier, rollout: null, peers: [] });
-  expect(found.map(({ check, state }) => [check, state])).toEqual([
-    ['node', 'good'],
-    ['ports', 'good'],
   ]);
 });
 

@@ -21,7 +21,9 @@ function onTerminal(show: (output: Output) => void): string {
 // i[verify ctl.advice]
 it('prints each problem whose command must run on another machine', () => {
   const problems = sites.map((site) => problemOf('identity-conflict', site.label, { on: 'member', ...site }));
-  const text = onTerminal((output) => showProblems(output, { is_member: false, state: 'outside', problems }));
+  const text = onTerminal((output) =>
+    showProblems(output, { is_member: false, state: 'outside', own_fp: '', problems }),
+  );
   for (const { label } of sites) expect(text).toContain(label);
 });
 
@@ -31,6 +33,7 @@ it('keeps the advice of a silent member that is still linked', () => {
     const silent = { ...site, state: 'silent', problems: [] } as const;
     return {
       ...silent,
+      ...{ is_leader: false, is_self: false, since: null, seq: 1, heard_at: null, apps: null },
       ...describeMember({ ...silent, sinceText: '12:00', isOverdue: true, isLinked: index === 4 }),
     };
   });

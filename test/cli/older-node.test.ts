@@ -1,21 +1,88 @@
-/** What a command says when the node does not know its method or one of its fields, or answers in another form. */
+/** What a command says when the node is too old, does not know a method or a field, or answers in another form. */
 
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { ChangesUnderWay } from '../../src/cli/changes-under-way.ts';
 import { requestOrFail } from '../../src/cli/context.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { createEndpoint, createEphemeralIdentity } from '../../src/transport/index.ts';
+import { startNode } from '../operator/fixture.ts';
+import { ctl, temporaryDirectory } from './ctl.ts';
 
-let node: OperatorNode;
-beforeEach(async () => {
-  node = await startNode();
+/** A node that gives every request the answer of `answerTo`. */
+async function pretendedNode(answerTo: (method: string) => object) {
+  const endpoint = await createEndpoint({ identity: createEphemeralIdentity(), listen: ['127.0.0.1:0'] });
+  const home = temporaryDirectory();
+  onTestFinished(async () => {
+    await endpoint.close();
+    home.remove();
+  });
+  const asked: string[] = [];
+  endpoint.register({
+    alpn: 'bes.seedling/1',
+    trust: () => null,
+    connectionsMax: 4,
+    streamsPerConnectionMax: 4,
+    accept: (connection) =>
+      connection.onStream((stream) => {
+        const chunks: Uint8Array[] = [];
+        stream.open({
+          data: (chunk) => void chunks.push(chunk.slice()),
+          aborted: () => {},
+          end: () => {
+            const { method } = JSON.parse(Buffer.concat(chunks).toString()) as { method: string };
+            asked.push(method);
+            stream.write(Buffer.from(JSON.stringify(answerTo(method))));
+            stream.end();
+          },
+        });
+      }),
+  });
+  const host = ['--host', endpoint.listening[0] ?? '', '--fingerprint', endpoint.fingerprint];
+  const run = (line: string) => ctl([...host, ...line.split(' ')], { env: { XDG_STATE_HOME: home.path } });
+  return { asked, run };
+}
+
+// i[verify ctl.too-old]
+it.each([
+  ['names no release', {}, 'a Grove before 0.11.0'],
+  ['has 0.12.0', { release: '0.12.0' }, 'Grove 0.12.0'],
+])('a node that %s is refused in a sentence, and gets no change', async (_what, release, runs) => {
+  const unknown = { error: { code: 'invalid_request', message: 'no such field' } };
+  const { asked, run } = await pretendedNode((method) =>
+    method === '/grove/rollout' ? unknown : { result: {}, ...release },
+  );
+  for (const line of ['status', 'set key hunter2 --kind password', 'revoke site-1', 'events']) {
+    const { exitCode, stdout, stderr } = await run(line);
+    expect([exitCode, stdout]).toEqual([3, '']);
+    expect(stderr).toMatch(new RegExp(`^error: the node at \\S+ runs ${runs}, which is too old .*\n$`));
+  }
+  expect(['/grove/rollout', '/server/ping', '/grove/params', '/grove/members']).toEqual(
+    expect.arrayContaining([...new Set(asked)]),
+  );
 });
-afterEach(() => node.stop());
+
+// i[verify ctl.too-old]
+it.each(['0.13.0', '0.100.0', '1.0.0'])('a node of %s is operated', async (release) => {
+  const { run } = await pretendedNode(() => ({ result: {}, release }));
+  expect(await run('ping')).toMatchObject({ exitCode: 0, stdout: 'the node answers\n' });
+});
+
+// i[verify ctl.foreign-answer]
+it.each([null, 7, {}, [{}]])('the result %j ends a command with bad_answer, in one line', async (result) => {
+  const { run } = await pretendedNode(() => ({ result, release: '0.13.0' }));
+  for (const line of ['status', 'members', 'history', 'apps fleet']) {
+    const { exitCode, stderr } = await run(line);
+    expect([line, exitCode]).toEqual([line, 3]);
+    expect(stderr).toMatch(/^error: [^\n]*the node's answer[^\n]*\n$/);
+  }
+});
 
 // i[verify ctl.older-node]
 it.each([
   ['method', '/grove/of-a-later-release', {}],
   ['field', '/server/ping', { of_a_later_release: true }],
 ])('an unknown %s is refused with the advice to upgrade the node', async (_what, method, params) => {
+  const node = await startNode();
+  onTestFinished(() => node.stop());
   const parts = { client: await node.connect(), underWay: new ChangesUnderWay(() => {}) };
   await expect(requestOrFail(parts, method, params)).rejects.toThrow(
     /older Grove .* upgrade seedlingd there/,

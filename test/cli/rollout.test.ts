@@ -57,11 +57,11 @@ async function publishRecipes(): Promise<void> {
 
 const unfollowed = (text: string) => ({ exitCode: 4, stderr: expect.stringContaining(text) });
 
-// i[verify ctl.status-first]
-it('status begins with a sentence per member and the operator’s next step', async () => {
+// i[verify ctl.result-last]
+it('status ends with a sentence per member and the operator’s next step', async () => {
   await fail(westport);
-  const [sentences, rest] = (await run('status')).stdout.split('\n\n');
-  expect(sentences).toMatch(/^1 of 3 members .*\n(.*\n)*Mobile van: off since .*\n {2}next: /);
+  const [rest, sentences] = (await run('status')).stdout.split('\n\n');
+  expect(sentences).toMatch(/Mobile van: off since .*\n {2}next: .*\n(.*\n)*1 of 3 members .*\n$/);
   expect(rest).toMatch(/^node /);
   expect(JSON.parse((await run('--json status')).stdout)).toMatchObject({ rollout: { is_through: false } });
 });

@@ -30,13 +30,12 @@ function pretend(serve: (stream: Stream, connection: Connection) => void, connec
   });
 }
 
-async function client(timers?: ManualTimers, user?: string) {
+async function client(timers?: ManualTimers) {
   const connected = await connectOperator({
     address: endpoint.listening[0] ?? '',
     fingerprint: endpoint.fingerprint,
     identity: createEphemeralIdentity(),
     ...(timers === undefined ? {} : { timers }),
-    ...(user === undefined ? {} : { user }),
   });
   closers.push(connected.dispose);
   return connected;
@@ -93,35 +92,6 @@ describe('a client', () => {
     expect(parseAnswer(packed(1))).toEqual({ ok: true, value: 'a' });
     for (const bytes of [packed(operatorLimits.answerBytesMax), packed(1).subarray(0, 20)])
       expect(() => parseAnswer(bytes)).toThrow('something else than JSON');
-  });
-
-  // i[verify request.user] i[verify request.gzip]
-  it.each([
-    ['user', 'ana', '/server/ping'],
-    ['accept', 'gzip', '/grove/rollout'],
-  ])('asks a node of an earlier version again without the field %s', async (field, value, method) => {
-    const asked: object[] = [];
-    pretend((stream) => {
-      let text = '';
-      stream.open({
-        ...ignore,
-        data: (chunk) => {
-          text += new TextDecoder().decode(chunk);
-        },
-        end: () => {
-          const request = JSON.parse(text) as object;
-          asked.push(request);
-          const refusal = { code: 'invalid_request', message: 'no such field', details: { field } };
-          const answer = field in request ? { error: refusal } : { result: {} };
-          stream.write(new TextEncoder().encode(JSON.stringify(answer)));
-          stream.end();
-        },
-      });
-    });
-    const connected = await client(undefined, field === 'user' ? value : undefined);
-    for (const _again of [1, 2]) expect(await connected.request(method)).toEqual({ ok: true, value: {} });
-    const plain = { method, params: {} };
-    expect(asked).toEqual([{ ...plain, [field]: value }, plain, plain]);
   });
 
   // i[verify client.lost]

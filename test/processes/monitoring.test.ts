@@ -85,7 +85,6 @@ describe('the figures of a node', () => {
     expect(text).toMatch(/^grove_rollout_members\{state="invited"\} 1$/m);
     expect(text).toMatch(/^grove_rollout_members\{state="behind"\} 0$/m);
     expect(text).toMatch(/^grove_rollout_lost_members 0$/m);
-    expect(text).toMatch(/^grove_rollout_older_members 0$/m);
   });
 
   // w[verify monitoring.independent]

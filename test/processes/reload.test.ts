@@ -71,7 +71,7 @@ describe('a running node whose config file was edited', () => {
 
   // i[verify ctl.reload]
   it('is told in words what changed', async () => {
-    expect((await node.ctl('reload')).stdout).toBe('no setting has changed\n');
+    expect((await node.ctl('reload')).stdout).toBe('no option has changed\n');
     configure('log_level: info', 'tcp: false');
     const { stdout } = await node.ctl('reload');
     expect(stdout).toBe('in force now: log_level\nafter a restart of the node: tcp\n');

@@ -33,30 +33,6 @@ interface Kinded {
   readonly kind: string;
 }
 
-/** Prints plain values to set and to unset on the grove's level. */
-export function showDifference(
-  output: Output,
-  {
-    set,
-    unset,
-  }: { readonly set: readonly (Kinded & { readonly value: string })[]; readonly unset: readonly string[] },
-  current: readonly (Kinded & { readonly value: string })[],
-): void {
-  const now = new Map(current.map(({ name, value }) => [name, value]));
-  const changes = [
-    ...set.map(({ name, kind, value }) => ({
-      change: 'param-set',
-      name,
-      kind,
-      old_value: now.get(name),
-      new_value: value,
-    })),
-    ...unset.map((name) => ({ change: 'param-unset', name, old_value: now.get(name) ?? '' })),
-  ];
-  showApplied(output, changes, current);
-  if (changes.length === 0) output.line('nothing differs');
-}
-
 /** `before`: the params as they were, for their kinds. */
 export function showApplied(
   output: Output,

@@ -22,7 +22,7 @@ import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
-import { fields, safe, shownWord, showWarnings, table, withWarnings } from '../output.ts';
+import { fields, safe, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
@@ -257,7 +257,7 @@ async function listApps({ request, output }: CommandContext): Promise<void> {
     app.app,
     app.state,
     String(app.generation),
-    `${app.params_count} (${app.bound_count} ${shownWord(output.style, 'bound')})`,
+    `${app.params_count} (${app.bound_count} following)`,
     app.last_error ?? (app.health === 'unhealthy' ? app.health : ''),
   ]);
   output.line(table(output.style, ['APP', 'STATE', 'GENERATION', 'PARAMS', 'REMARK'], rows));
@@ -283,12 +283,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
           ] as const)),
       ...(app.health === undefined
         ? []
-        : [
-            [
-              'health',
-              healthWords[app.health] ?? fleetStateWord(app.health, !output.style.terminal),
-            ] as const,
-          ]),
+        : [['health', healthWords[app.health] ?? fleetStateWord(app.health)] as const]),
       ['generation', app.generation],
       ['created', app.created_at],
       ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),
@@ -319,7 +314,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
     operation.started_at,
     operation.reason === 'prepare'
       ? 'prepare'
-      : `${operation.kind} (${shownWord(output.style, operation.reason)})`,
+      : `${operation.kind} (${operation.reason === 'bound' ? 'following' : operation.reason})`,
     operation.state,
     operation.changes.map((change) => change.name).join(' '),
     operation.detail ?? '',

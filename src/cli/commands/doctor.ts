@@ -58,7 +58,7 @@ async function askNode(context: CommandContext): Promise<readonly Finding[]> {
       ...nodeFindings(answers),
       ...(await helperFindings(answers)),
       ...(await pathFindings(answers)),
-      ...(await nameFindings(status.addresses ?? [])),
+      ...(await nameFindings(status.addresses)),
     ];
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;

@@ -1,24 +1,25 @@
 /** How a grove's state reads. Shared by `status` and `grove status`. */
-import type { ShownStatus } from '../answer-types.ts';
-import { count, groupedMin, type Output, type Style, safe, shownWord } from '../output.ts';
+import type { GroveStatusAnswer } from '../answer-types.ts';
+import { count, groupedMin, type Output, safe } from '../output.ts';
 
 type Field = readonly [name: string, value: string | number];
 
-export function groveSummary(status: ShownStatus, style: Pick<Style, 'terminal'> = {}): readonly Field[] {
+export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
   if (!status.is_member) {
     return [['grove', status.state === 'outside' ? 'none' : status.state]];
   }
-  const repeatsRole = style.terminal !== undefined && status.state === 'leading';
   return [
     ['grove', status.grove_id],
-    ...(repeatsRole ? [] : [['state', shownWord(style, status.state)] as const]),
-    ['role', shownWord(style, status.role)],
+    ...(status.state === 'leading'
+      ? []
+      : [['state', status.state === 'following' ? 'joined' : status.state] as const]),
+    ['role', status.role === 'follower' ? 'member' : status.role],
     ['leader', status.leader_fp],
     ['version', `${status.current_seq}, published ${status.created_at}`],
     ['holds', `${count(status.members_count, 'member')}, ${count(status.params_count, 'param')}`],
     ...(status.room === undefined ? [] : [['room', roomText(status.room)] as const]),
     ['linked', count(status.connected_peers, 'peer')],
-    ...(status.was_dialled === undefined || status.members_count === 1
+    ...(status.members_count === 1
       ? []
       : [['reached', status.was_dialled ? 'others reach it' : neverDialled] as const]),
   ];
@@ -34,7 +35,7 @@ function roomText(room: { bytes_left: number; bytes_max: number; members_left: n
 
 // i[impl ctl.advice]
 /** What needs attention, and below it what is worth doing while nothing is wrong. */
-export function showProblems(output: Output, status: ShownStatus): void {
+export function showProblems(output: Output, status: GroveStatusAnswer): void {
   const { problems } = status;
   for (const problem of problems) {
     const alike = output.style.terminal === undefined ? [] : withSameFix(problem, problems);
@@ -44,10 +45,10 @@ export function showProblems(output: Output, status: ShownStatus): void {
     if (isGrouped) output.note(`  and ${alike.length - 1} more with the same fix: --json lists them`);
   }
   if (status.is_member)
-    for (const { message } of status.advice ?? []) output.note(`advice: ${safe(message, 2_000)}`);
+    for (const { message } of status.advice) output.note(`advice: ${safe(message, 2_000)}`);
 }
 
-type Problem = ShownStatus['problems'][number];
+type Problem = GroveStatusAnswer['problems'][number];
 
 /** The problems with the same code, and the same commands for the same machines. Empty for a problem without a command, because only its message says what to do. */
 function withSameFix(problem: Problem, problems: readonly Problem[]): readonly Problem[] {

@@ -62,15 +62,15 @@ async function list({ request, output }: CommandContext): Promise<void> {
   const keys = await request('/keys/list');
   output.result(keys);
   if (output.json) return;
-  const ifRoles = (cell: string) => (keys.some(({ role = 'admin' }) => role !== 'admin') ? [cell] : []);
+  const ifRoles = (cell: string) => (keys.some(({ role }) => role !== 'admin') ? [cell] : []);
   // i[impl ctl.tables]
-  const isPiped = output.style.terminal === undefined;
-  const inOrder = (label: string, fingerprint: string, ...others: readonly string[]) =>
-    isPiped ? [fingerprint, ...others, label] : [label, fingerprint, ...others];
-  const rows = keys.map(({ fingerprint, label, role = 'admin', source }) =>
-    inOrder(label, isPiped ? fingerprint : short(fingerprint), source, ...ifRoles(role)),
-  );
-  output.line(table(output.style, inOrder('LABEL', 'FINGERPRINT', 'FROM', ...ifRoles('ROLE')), rows));
+  const rows = keys.map(({ fingerprint, label, role, source }) => [
+    label,
+    short(fingerprint),
+    source,
+    ...ifRoles(role),
+  ]);
+  output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'FROM', ...ifRoles('ROLE')], rows));
 }
 
 async function authorise(

@@ -6,7 +6,7 @@ import { spanText, untoldProblems } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
-import { fields, safe, shownWord, showWarnings, table } from '../output.ts';
+import { fields, safe, showWarnings, table } from '../output.ts';
 import { askRollout } from '../rollout-watch.ts';
 import { wholeNumber } from './grove.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
@@ -49,38 +49,29 @@ async function ping({ request, output }: CommandContext): Promise<void> {
   output.line('the node answers');
 }
 
-// i[impl ctl.status-first] i[impl ctl.result-last]
-/** The sentences about the grove come first in a pipe, and last on a terminal, next to the prompt. */
+// i[impl ctl.result-last]
+/** The sentences about the grove come last, next to the prompt. */
 async function status(context: CommandContext): Promise<void> {
   const { request, output } = context;
   const rollout = await askRollout(context);
   const node = await request('/server/status');
-  output.result(rollout === null ? node : { ...(node as object), rollout });
+  output.result({ ...node, rollout });
   if (output.json) return;
-  const isPiped = output.style.terminal === undefined;
-  if (rollout !== null && isPiped) {
-    showSentences(output, rollout);
-    output.line();
-  }
   output.line(
     fields([
       ['node', `${node.hostname}, Grove ${node.version}, up ${spanText(node.uptime_secs * 1_000, 'fine')}`],
       ['fingerprint', node.spki_fingerprint],
       ['listening', node.listen.join(', ')],
       ['connections', node.connections],
-      ...groveSummary(node.grove, output.style).filter(
-        ([, value]) => isPiped || value !== node.spki_fingerprint,
-      ),
+      ...groveSummary(node.grove).filter(([, value]) => value !== node.spki_fingerprint),
     ]),
   );
   showProblems(output, {
     ...node.grove,
-    problems: untoldProblems(node.grove.problems, isPiped ? [] : rollout?.brief?.failures),
+    problems: untoldProblems(node.grove.problems, output.style.terminal && rollout.brief?.failures),
   });
-  if (rollout !== null && !isPiped) {
-    output.line();
-    showSentences(output, rollout, 'last');
-  }
+  output.line();
+  showSentences(output, rollout, 'last');
 }
 
 // i[impl ctl.reload]
@@ -90,8 +81,7 @@ async function reload({ request, output }: CommandContext): Promise<void> {
   if (output.json) return;
   const { applied, after_restart, apps, refused, warnings } = answer;
   showWarnings(output, warnings);
-  if (applied.length + after_restart.length === 0)
-    output.line(`no ${shownWord(output.style, 'setting')} has changed`);
+  if (applied.length + after_restart.length === 0) output.line('no option has changed');
   if (applied.length > 0) output.line(`in force now: ${safe(applied.join(', '))}`);
   if (after_restart.length > 0) output.line(`after a restart of the node: ${safe(after_restart.join(', '))}`);
   if (apps.length > 0) output.line(`definitions applied: ${safe(apps.join(', '), 2_000)}`);

@@ -3,7 +3,7 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
 import { appOfParam, ctlStep, isName } from '../../protocol/index.ts';
-import { showApplied, showDifference } from '../apply/show-applied.ts';
+import { showApplied } from '../apply/show-applied.ts';
 import { inTense, levelText, showConcerned } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { showBakeTime } from '../durations.ts';
@@ -116,8 +116,8 @@ async function revertParams(
   );
   const { output } = context;
   const answer = showPromotionFirst(output, reverted);
-  const { seq, set, unset, changes } = answer;
-  if (changes.length === 0) showDifference(output, { set, unset }, current);
+  const { seq, changes } = answer;
+  if (changes.length === 0) output.line('nothing differs');
   else showApplied(output, inTense(changes, options), current);
   showSecretsLeft(output, answer, version);
   const warnings = answerWarnings(answer);
@@ -128,8 +128,7 @@ async function revertParams(
     showNotes(output, answer.notes ?? []);
     return output.result(withWarnings(answer, warnings));
   }
-  const published =
-    changes?.filter(({ change }) => !change.startsWith('trial-')).length ?? set.length + unset.length;
+  const published = changes.filter(({ change }) => !change.startsWith('trial-')).length;
   if (published > 0) output.line(`published ${count(published, 'change')} as version ${seq}`);
   await finishPublish(context, answer, seq, options, warnings);
 }

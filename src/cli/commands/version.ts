@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { OperatorError, packageVersion } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { example, type Run } from '../help.ts';
-import { fields, safe, sentenceCharactersMax, shownWord } from '../output.ts';
+import { fields, safe, sentenceCharactersMax } from '../output.ts';
 
 export function addVersionCommand(program: Command, run: Run): void {
   program
@@ -28,7 +28,7 @@ async function version({ request, output }: CommandContext): Promise<void> {
     fields([
       ['seedling-ctl', `Grove ${packageVersion()}`],
       ['seedlingd', known === null ? 'not reached' : `Grove ${known.version}`],
-      ...(seq === null ? [] : [[shownWord(output.style, 'settings'), `version ${seq}`] as const]),
+      ...(seq === null ? [] : [['grove', `version ${seq}`] as const]),
     ]),
   );
   if (node instanceof OperatorError) output.note(safe(node.message, sentenceCharactersMax));

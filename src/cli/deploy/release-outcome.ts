@@ -13,7 +13,6 @@ export async function withReleaseOutcome(
 ): Promise<void> {
   const { output } = context;
   if (output.json) return publish(context);
-  const isTerminal = output.style.terminal !== undefined;
   let awaited: Awaited = {};
   const result = (answer: Json) => {
     awaited = answer as Awaited;
@@ -24,7 +23,7 @@ export async function withReleaseOutcome(
     await explainFailures(context, awaited, error, app);
     throw error;
   }
-  if (isTerminal && (awaited.rollout || awaited.trial_status)) await countRunning(context, app, digest);
+  if (awaited.rollout || awaited.trial_status) await countRunning(context, app, digest);
 }
 
 // i[impl deploy.counted]

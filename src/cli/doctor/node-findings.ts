@@ -3,19 +3,15 @@
 import type { AnswerOf } from '../../operator/index.ts';
 import { packageVersion } from '../../operator/index.ts';
 import { spanText } from '../../text/index.ts';
-import type { Shown, ShownRollout } from '../answer-types.ts';
+import type { RolloutAnswer } from '../answer-types.ts';
 import { count } from '../output.ts';
 import { advice, bad, type Finding, good } from './finding.ts';
 
 export interface NodeAnswers {
-  readonly status: Shown<
-    AnswerOf<'/server/status'>,
-    'uptime_secs' | 'listen' | 'grove' | 'is_member' | 'problems' | 'message' | 'connected_peers'
-  >;
-  /** Null from a node of an earlier version. */
-  readonly rollout: ShownRollout | null;
+  readonly status: AnswerOf<'/server/status'>;
+  readonly rollout: Pick<RolloutAnswer, 'sentences'>;
   /** Empty outside a grove. */
-  readonly peers: Shown<AnswerOf<'/grove/peers'>, 'fingerprint'>;
+  readonly peers: AnswerOf<'/grove/peers'>;
 }
 
 /** Clocks that are set by a time server differ by much less than this. */
@@ -27,13 +23,13 @@ export function nodeFindings({ status, rollout, peers }: NodeAnswers): readonly 
     versionFinding(status),
     ...networkFindings(status),
     ...clockFindings(status),
-    ...(rollout === null ? [] : rolloutFindings(rollout)),
+    ...rolloutFindings(rollout),
     ...peerFindings(peers),
     // The data directory itself shows a network disk, with and without a node.
     ...status.grove.problems
       .filter(({ code }) => code !== 'network-disk')
       .map(({ message, actions = [] }) => ({ ...bad('problem', message), actions })),
-    ...(status.grove.is_member ? (status.grove.advice ?? []) : []).map(({ message, actions = [] }) => ({
+    ...(status.grove.is_member ? status.grove.advice : []).map(({ message, actions = [] }) => ({
       ...advice('advice', message),
       actions,
     })),
@@ -58,7 +54,6 @@ function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
   const { listen, carriers } = status;
   const at = `listens on ${listen.join(', ')}`;
   const ofAddresses = addressFindings(status);
-  if (carriers === undefined) return [good('ports', at), ...ofAddresses];
   const { quic, tcp } = carriers;
   if (quic === null && tcp === null)
     return [good('ports', `${at}, on UDP (QUIC) and on TCP`), ...ofAddresses];
@@ -76,11 +71,10 @@ function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
 
 // i[impl nat.dialled]
 /** A node behind NAT that has a link is in order. Without a link, the problem `no-links` names the ways out. */
-function addressFindings({ addresses = [], grove }: NodeAnswers['status']): readonly Finding[] {
+function addressFindings({ addresses, grove }: NodeAnswers['status']): readonly Finding[] {
   if (addresses.length === 0) return [];
   const list = addresses.join(', ');
   const wasDialled = grove.is_member ? grove.was_dialled : false;
-  if (wasDialled === undefined) return [good('addresses', `it advertises ${list}`)];
   if (wasDialled) return [good('addresses', `others reach it at ${list}`)];
   const text = `it advertises ${list}, and nobody has ever dialled this node since it started`;
   if (!grove.is_member || grove.members_count === 1) return [good('addresses', text)];
@@ -91,14 +85,14 @@ function addressFindings({ addresses = [], grove }: NodeAnswers['status']): read
 }
 
 function clockFindings({ leader_clock_ahead_secs: ahead }: NodeAnswers['status']): readonly Finding[] {
-  if (ahead === undefined || ahead === null) return [];
+  if (ahead === null) return [];
   if (Math.abs(ahead) <= clockSecondsMax) return [good('clock', "agrees with the leader's")];
   const message = `the leader's clock is ${spanText(Math.abs(ahead) * 1_000, 'fine')} ${ahead > 0 ? 'ahead of' : 'behind'} this machine's`;
   return [bad('clock', message, 'set the wrong one of the two, and let a time server keep both')];
 }
 
-function rolloutFindings({ sentences }: ShownRollout): readonly Finding[] {
-  return sentences.map(({ text, next = null, actions = [], mood }) => {
+function rolloutFindings({ sentences }: NodeAnswers['rollout']): readonly Finding[] {
+  return sentences.map(({ text, next, actions = [], mood }) => {
     const state = mood === 'good' ? 'good' : mood === 'working' ? 'advice' : 'bad';
     return { check: 'grove', state, message: text, next, actions };
   });

@@ -6,16 +6,10 @@ import type { RunResult } from './result.ts';
 /** With more publishes, the first twenty get a line each. */
 const rowsMax = 20;
 
-/** Programs read the piped text, so only a terminal has the manual's word. */
-export const textWords = {
-  piped: { payload: 'payload', seq: 'number' },
-  terminal: { payload: 'version', seq: 'version' },
-};
-
 const aboveAllowed =
   'A time above "allowed" fails no check: that figure is a target for honest nodes on working links. A node that was off, was cut off, or lost its links by lying gets a version only over its next link, and one whose peer falls silent first waits for that peer.';
 
-export function runText(result: RunResult, words = textWords.piped): string {
+export function runText(result: RunResult): string {
   const { nodes, seed, scenario, publishes, summary, violations, latency_ms } = result;
   const what = scenario === null ? '' : `${scenario}, `;
   // A scenario provokes refusals on purpose, and its reader has no plan in which to look up an index.
@@ -34,7 +28,7 @@ export function runText(result: RunResult, words = textWords.piped): string {
       `${one.copies_per_node}`,
     ]);
   const table = columns([
-    [words.seq, 'reached', 'half', '99 %', 'all', 'reported', 'hops', 'copies'],
+    ['version', 'reached', 'half', '99 %', 'all', 'reported', 'hops', 'copies'],
     ...rows,
   ]);
   const more = publishes.length - rowsMax;
@@ -44,7 +38,7 @@ export function runText(result: RunResult, words = textWords.piped): string {
     ...(publishes.length === 0 ? ['no publish was measured'] : table),
     ...(more > 0 ? [`  … and ${more} more`] : []),
     '',
-    ...summaryLines(result, words.payload),
+    ...summaryLines(result),
     ...refused.map(({ index, reason }) => `plan[${index}] was refused: ${reason}`),
     ...(violations.length === 0 ? ['No violation.'] : violations.map(violationLine)),
     '',
@@ -54,7 +48,7 @@ export function runText(result: RunResult, words = textWords.piped): string {
   ].join('\n');
 }
 
-function summaryLines(result: RunResult, payload: string): string[] {
+function summaryLines(result: RunResult): string[] {
   const { summary, links_per_node } = result;
   const { all_latencies_median: median, all_latencies_max: most } = summary;
   const time =
@@ -65,7 +59,7 @@ function summaryLines(result: RunResult, payload: string): string[] {
         ];
   return [
     ...time,
-    `each node, for each publish: ${summary.copies_per_node} ${payload}s received, ${summary.messages_per_node} lines and ${kib(summary.bytes_per_node)} sent, ${kib(summary.other_bytes_per_node)} of that besides ${payload}s, ${kib(summary.report_bytes_per_node)} in ${summary.report_messages_per_node} lines with reports; ${links_per_node} links`,
+    `each node, for each publish: ${summary.copies_per_node} versions received, ${summary.messages_per_node} lines and ${kib(summary.bytes_per_node)} sent, ${kib(summary.other_bytes_per_node)} of that besides versions, ${kib(summary.report_bytes_per_node)} in ${summary.report_messages_per_node} lines with reports; ${links_per_node} links`,
     '',
     ...(isAboveAllowed(result) ? [aboveAllowed, ''] : []),
   ];
@@ -80,7 +74,7 @@ export function violationLine({ check, node, at, detail }: Violation): string {
 }
 
 /** One line for each size, for the growth of the effort with the grove. */
-export function growthText(results: readonly RunResult[], { payload } = textWords.piped): string {
+export function growthText(results: readonly RunResult[]): string {
   const rows = results.map(({ nodes, summary, wall_ms, rss_mb, violations }) => [
     `${nodes}`,
     `${summary.all_latencies_median ?? '-'}`,
@@ -103,7 +97,7 @@ export function growthText(results: readonly RunResult[], { payload } = textWord
     'hops',
     'copies',
     'lines',
-    payload,
+    'version',
     'other',
     'wall',
     'memory',
@@ -112,7 +106,7 @@ export function growthText(results: readonly RunResult[], { payload } = textWord
   // The explanation shares the first line, because programs take all lines below the head for rows.
   const note = results.some(isAboveAllowed) ? ` ${aboveAllowed}` : '';
   return [
-    `Time to the last node in latencies; per node and publish: ${payload}s received, lines sent, the size of one ${payload}, and of all that is sent besides ${payload}s.${note}`,
+    `Time to the last node in latencies; per node and publish: versions received, lines sent, the size of one version, and of all that is sent besides versions.${note}`,
     '',
   ]
     .concat(columns([head, ...rows]))
