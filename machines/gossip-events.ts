@@ -50,6 +50,13 @@ export type ReportsHeard = {
 };
 
 /** All events from other actors: changes of links, and of the state that the node reports. */
+/** The peer's hello was refused, because its program is too old. */
+export interface PeerTooOld {
+  readonly type: 'peer.too-old';
+  readonly fingerprint: string;
+}
+
 export type ToReports =
   | LinkEnded
-  | Exclude<RelayEvent, { type: 'reports.verified' | 'report.made' | `${RelayTimer}.due` }>;
+  | PeerTooOld
+  | Exclude<RelayEvent, { type: 'reports.verified' | 'report.made' | 'peer.refused' | `${RelayTimer}.due` }>;

@@ -16,7 +16,7 @@ import type { AddressRow, Link } from '../../src/ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../src/protocol/index.ts';
 import type { Result } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
-import { type Inbox, inboxOf, unsupervisedInbox } from '../inbox.ts';
+import { type Inbox, inboxOf } from '../inbox.ts';
 import type { LinkTable } from '../links/link-table.ts';
 import { noticesOf } from '../notice-board.ts';
 
@@ -32,7 +32,7 @@ const addressesPerMemberMax = 2;
 /** The likeliest member is probed alone for this long, so that a probe usually costs one handshake. */
 const headStartMs = 1_000;
 export const peersAskedMax = 3;
-/** A peer's probe has five seconds. A peer of an older version never answers. */
+/** A peer's probe has five seconds. */
 const answerTimeoutMs = 8_000;
 
 // g[impl change.link]
@@ -137,7 +137,7 @@ export class LinkProbes {
   }
 
   /** Dials back a peer that requested an inbound probe. */
-  dial(place: Place, done: (isReached: boolean) => void, inbox: Inbox = unsupervisedInbox()): void {
+  dial(place: Place, done: (isReached: boolean) => void, inbox: Inbox): void {
     this.#reach(inbox, [place], (reached) => done(reached !== null));
   }
 

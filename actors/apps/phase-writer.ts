@@ -54,16 +54,13 @@ const proposals = new WeakMap<EventObject, Proposal>();
 /** Asks the app's actor to store a step. `answered` runs in a step of the proposer, in this turn of the event loop. */
 export function proposeStep(
   proposer: AnyActorRef,
-  apps: AppStore,
   write: AppWrite,
   answered: (answer: StepAnswer) => void,
 ): void {
   const event: StepProposed = { type: 'step.proposed', events: write.next?.events ?? [] };
   const owner = actorOfApp(proposer.system, write.row.definition.name);
   proposals.set(event, { write, proposer, answered });
-  // A released program may run the proposer by itself.
-  if (owner === undefined) answered(tryToStore(apps, write));
-  else sendFrom(proposer, owner, event);
+  sendFrom(proposer, owner, event);
 }
 
 // g[impl apps.phase]

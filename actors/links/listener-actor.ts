@@ -7,7 +7,7 @@ import type { ToReports } from '../../machines/gossip-events.ts';
 import { linksName, peerName, reportsName, sendFrom } from '../../machines/index.ts';
 import type { Clock, Host, Link, TrustVerdict } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
-import { callbackActor, type Inbox, unsupervisedInbox } from '../inbox.ts';
+import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -114,8 +114,8 @@ const jumpMs = 5_000;
 export function watchWorld(
   { clock, host }: { readonly clock: Clock; readonly host: Host },
   changed: (what: 'slept' | 'network' | 'clock') => void,
-  inbox: Inbox = unsupervisedInbox(),
-  looked: () => void = () => {},
+  inbox: Inbox,
+  looked: () => void,
 ): () => void {
   let wall = clock.now();
   let monotonic = clock.monotonicMs();

@@ -10,7 +10,7 @@ import {
   keepsLeastRate,
   versionLineBytesMax,
 } from '../../src/protocol/index.ts';
-import { type Inbox, unsupervisedInbox } from '../inbox.ts';
+import type { Inbox } from '../inbox.ts';
 import type { Timer } from '../timers.ts';
 
 export const waitingPayloadsMax = 32;
@@ -46,7 +46,7 @@ export class SendSlots {
   #wholeCount = 0;
   #bytes = 0;
 
-  constructor(clock: Clock, inbox: Inbox = unsupervisedInbox()) {
+  constructor(clock: Clock, inbox: Inbox) {
     this.#timer = inbox.timer(clock, 'slots.due');
   }
 

@@ -8,7 +8,7 @@ import type { Clock, EventDelivery, GroveStore, StoredEvent } from '../../src/po
 import { formatTimestamp } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import type { GroveLog } from '../grove-ports.ts';
-import { type Inbox, unsupervisedInbox } from '../inbox.ts';
+import type { Inbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import { throwUncaught } from '../timers.ts';
 import { EventReader, type EventSource } from './event-reader.ts';
@@ -45,9 +45,9 @@ export function createEventLog(parts: {
   readonly clock: Clock;
   readonly log: GroveLog;
   /** The inbox of the actor that writes the batches. */
-  readonly inbox?: Inbox;
+  readonly inbox: Inbox;
 }): EventLog {
-  const { store, clock, log, inbox = unsupervisedInbox() } = parts;
+  const { store, clock, log, inbox } = parts;
   const readers = new Set<EventReader>();
   const kept = new KeptEvents(store, (detail) => log.warn('events could not be read', { detail }));
   const nextId = idSequence(kept.newest === '' ? null : kept.newest, () => clock.now());

@@ -47,7 +47,7 @@ export function storageCodes(
   return [
     ...(disk === null ? [] : [`disk-${disk}`]),
     ...(access === 'denied' ? ['store-denied'] : []),
-    // Sent with `store-denied` too, because a leader of 0.4.0 does not recognise that code.
+    // Sent with `store-denied` too: the leader judges by this code, and the other one only names the cause.
     ...(access === undefined ? [] : ['store-unreadable']),
     ...(damage === null ? [] : ['store-damaged']),
     ...(unrecorded === undefined ? [] : ['record-unwritable']),

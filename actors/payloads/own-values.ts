@@ -55,7 +55,7 @@ function labelIn(payload: Payload | null, fingerprint: string): string | undefin
 
 // g[impl levels.after-upgrade]
 /**
- * Called at the start. A released program stored the grove's values whatever level the member has, and the store's own repair
+ * Called at the start. A stored database may have the grove's values whatever level the member has, and the store's own repair
  * does not know which member this node is.
  */
 export function restoreOwnRows(

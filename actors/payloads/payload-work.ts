@@ -45,7 +45,7 @@ export interface PayloadWork {
   ): Uint8Array;
   diffPayloads(previous: Payload | null, next: Payload): PayloadDiff;
   /** Encodes the difference between `base` and `next` as a `patch` line. */
-  encodePatch(base: PatchBase, next: Uint8Array, signature: string, bounds?: PatchBounds): Uint8Array;
+  encodePatch(base: PatchBase, next: Uint8Array, signature: string, bounds: PatchBounds): Uint8Array;
   /** The message that a patch stands for; null when it does not fit the base. */
   applyPatch(patch: PatchMessage, base: PatchBase): VersionMessage | null;
   reportSignedBytes(report: Report): Uint8Array;
@@ -53,7 +53,6 @@ export interface PayloadWork {
   authorOf(key: string, sha256: (bytes: Uint8Array) => string): string;
 }
 
-/** Absent: the patch is one that programs up to version 0.4.0 read. */
 export interface PatchBounds {
   readonly splicesMax: number;
   /** Undefined at the default capacity. */
@@ -81,9 +80,9 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
     encodePatch: (base, next, signature, bounds) =>
       encodePatchLine(
         base.hash,
-        diffCanonical(base.canonical, next, bounds?.splicesMax),
+        diffCanonical(base.canonical, next, bounds.splicesMax),
         signature,
-        bounds?.capacityBytes,
+        bounds.capacityBytes,
       ),
     applyPatch: (patch, base) => patchedVersion(patch, base, limits),
   };

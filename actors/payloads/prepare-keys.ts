@@ -107,7 +107,7 @@ function* prepareOn(
   let hasSteps = false;
   // A draft first gives the grove key in force to the members that lack it, and only then replaces an exposed one.
   for (const isRenewed of new Set([false, leavesOut]))
-    for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)?.steps ?? []) {
+    for (const step of planKeys(current, change, sealer, keysPerTurn, isRenewed)) {
       yield;
       step();
       hasSteps = true;

@@ -9,7 +9,6 @@ import {
   type HelloVerdict,
   judgeHello,
   nilUuid,
-  protocolVersion,
   revokedReason,
 } from '../../src/protocol/index.ts';
 import type { AbortReason, HelloMessage } from '../../src/protocol/types.ts';
@@ -30,7 +29,7 @@ import type {
 export function judgeTheirHello(context: PeerContext, hello: HelloMessage): HelloVerdict {
   const { ownFingerprint, fingerprint, leaderFingerprint, hello: earlier } = context;
   const groveId = context.groveId ?? groveOf(earlier);
-  const ours = { fingerprint: ownFingerprint, protocolVersion, leaderFingerprint, groveId };
+  const ours = { fingerprint: ownFingerprint, leaderFingerprint, groveId };
   return judgeHello(ours, fingerprint, hello, earlier ?? undefined);
 }
 
@@ -45,6 +44,11 @@ export function refuseHello(context: PeerContext, hello: HelloEvent): PeerStep {
   switch (verdict.kind) {
     case 'abort':
       return abort(verdict.reason, abortReasonText(verdict.reason));
+    case 'too-old': {
+      const { changes, effects } = abort(verdict.reason, abortReasonText(verdict.reason));
+      const event = { type: 'peer.too-old' as const, fingerprint: context.fingerprint };
+      return { changes, effects: [...effects, { do: 'reports', event }] };
+    }
     case 'protocol-error':
       return closingWith(closeCodes.protocolError, verdict.detail);
     default:

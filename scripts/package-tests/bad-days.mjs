@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { say, until } from './machines.mjs';
 import { readRecipe } from './recipes.mjs';
-import { packageOf, servePackage } from './signed-apps.mjs';
+import { carryPackage, packageOf, repack } from './signed-apps.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {import('./machines.mjs').Site} Site */
@@ -78,13 +78,8 @@ async function tryDowngrade(leader, deb) {
   const before = packageOf(leader);
   /** @param {number} number @param {{ readonly [script: string]: string }} lines */
   const upgrade = async (number, lines) => {
-    const { version, recipe } = servePackage({ served: join(leader.root, 'srv') }, deb, number, lines);
-    await publish(
-      leader,
-      recipe.replace('http://packages.example.org/', 'file:///srv/'),
-      'new',
-      '--on leader',
-    );
+    const { version, file } = repack(join(leader.root, 'srv'), deb, number, lines);
+    await publish(leader, carryPackage([leader], '/root', file), 'new', '--on leader');
     return version;
   };
   const showsCause = (/** @type {RegExp} */ cause) =>
@@ -95,7 +90,7 @@ async function tryDowngrade(leader, deb) {
 
   await publish(
     leader,
-    readRecipe('upgrade-grove-by-address.yaml'),
+    carryPackage([leader], '/root', deb),
     'new',
     '--on leader --wait --timeout 5m',
   );

@@ -1,8 +1,7 @@
 /** Goes on with the tutorial's grove: a wrong command, a spare key, a new signing key and upgrades of Grove, with no command on a site. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { home, say, until } from './machines.mjs';
 import { readRecipe } from './recipes.mjs';
@@ -85,7 +84,12 @@ async function tryNewKey(fleet) {
 async function tryUpgrades(fleet, deb) {
   const { server, sites } = fleet;
   const [tried] = sites;
-  const newer = servePackage(fleet, deb, 1);
+  /** @param {number} number @param {{ readonly [script: string]: string }} firstLines */
+  const carry = (number, firstLines = {}) => {
+    const { version, file } = repack(fleet.served, deb, number, firstLines);
+    return { version, recipe: carryPackage([fleet.laptop, server], home, file) };
+  };
+  const newer = carry(1);
   const runsNewer = async (/** @type {string} */ greeting) => {
     // A new node that links can report its failure before the unit has gone back.
     const running = join(tried.root, 'var/lib/grove-upgrade/running');
@@ -95,12 +99,6 @@ async function tryUpgrades(fleet, deb) {
     await server.type(`sudo seedling-ctl set greeting ${greeting} --wait --all`);
     await serves(fleet, `<h3>${greeting}</h3>`);
   };
-  const before = packageOf(tried);
-  await publish(fleet, newer.recipe.replace(/[0-9a-f]{64}/, '0'.repeat(64)), { exitCode: 4 });
-  assert.equal(packageOf(tried), before);
-  await settles(fleet);
-  say('a package with another hash is not installed');
-
   await publish(fleet, newer.recipe);
   await runsNewer('Upgraded');
   say('Grove is upgraded to a newer package, on one site first');
@@ -112,7 +110,7 @@ async function tryUpgrades(fleet, deb) {
     'links and cannot run system apps': { 'usr/libexec/seedling-helper': 'sleep 5; exit 1' },
   };
   for (const [index, [fault, lines]] of Object.entries(faults).entries()) {
-    const broken = servePackage(fleet, deb, 2 + index, lines);
+    const broken = carry(2 + index, lines);
     await publish(fleet, broken.recipe, { exitCode: 4 });
     await runsNewer(`Back${index}`);
     assert.deepEqual(
@@ -122,7 +120,7 @@ async function tryUpgrades(fleet, deb) {
     say(`a site comes back by itself from a package that ${fault}`);
   }
 
-  const slow = servePackage(fleet, deb, 9, {
+  const slow = carry(9, {
     'DEBIAN/postinst': `${damage}; touch /srv/installing; sleep 600`,
   });
   const cutPower = async () => {
@@ -156,22 +154,17 @@ function settles({ server }) {
 }
 
 /**
- * Serves the package under a higher version, and returns the recipe that installs it.
+ * Puts the package into a directory of each machine, and returns the recipe that carries it from there.
  *
- * @param {{ readonly served: string }} place
- * @param {string} deb
- * @param {number} number is added to the version
- * @param {{ readonly [script: string]: string }} [firstLines] to put at the start of the package's scripts
+ * @param {readonly Machine[]} machines the one that signs, and the one that publishes
+ * @param {string} directory
+ * @param {string} file
  */
-export function servePackage({ served }, deb, number, firstLines = {}) {
-  const { version, file } = repack(served, deb, number, firstLines);
-  const recipe = readRecipe('upgrade-grove-by-address.yaml')
-    .replace(/version=.*/, `version=${version}`)
-    .replace('https:', 'http:')
-    .replace('SHA256_FOR_AMD64', createHash('sha256').update(readFileSync(file)).digest('hex'))
-    .replace('link_within_seconds=600', 'link_within_seconds=60')
-    .replace('link_for_seconds=30', 'link_for_seconds=5');
-  return { version, recipe };
+export function carryPackage(machines, directory, file) {
+  for (const { root } of machines) cpSync(file, join(root, directory, 'grove-node.deb'));
+  return readRecipe('upgrade-grove.yaml')
+    .replace(/source: .*/, 'source: grove-node.deb')
+    .replace(/(install, \S+)\]/, '$1, --link-within, "60", --link-for, "5"]');
 }
 
 /**

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { say } from './machines.mjs';
-import { bootPair, readRecipe } from './recipes.mjs';
+import { bootPair } from './recipes.mjs';
 
 /** @typedef {Awaited<ReturnType<typeof bootPair>>} Pair */
 
@@ -184,14 +184,15 @@ async function tryRenamedUnit(pair) {
 }
 
 /**
- * The `prepare` of the recipe for upgrades installs a package whose scripts wait for the test.
+ * A `prepare` installs a package whose scripts wait for the test.
  *
  * @param {Pair} pair
  */
 async function tryPowerCutInPrepare(pair) {
   const { leader, member } = pair;
+  // A power cut leaves the package unconfigured, or half installed.
   const prepare =
-    /^prepare:\n( .*\n)+/m.exec(readRecipe('upgrade-grove-by-address.yaml'))?.[0] ?? assert.fail();
+    "prepare: [sh, -c, 'dpkg --configure -a; apt-get update && apt-get install -y --fix-broken --reinstall slow']\n";
   member.write(
     'slow/DEBIAN/control',
     'Package: slow\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescription: waits\n',
@@ -216,7 +217,7 @@ async function tryPowerCutInPrepare(pair) {
   await assign(
     pair,
     'slow',
-    `app: slow\nuser: root\n${prepare.replaceAll('curl', 'slow')}confirm: {command: [slow]}\n`,
+    `app: slow\nuser: root\n${prepare}confirm: {command: [slow]}\n`,
   );
   for (const name of scripts) {
     await member.shows('ls /srv', new RegExp(`in-${name}`));

@@ -14,13 +14,6 @@ import type { ControlSources } from './control/control-sources.ts';
 const fileName = 'may-go-back';
 const bytesMax = 256;
 
-/** The recipe of 0.3.0 writes no file. systemd keeps this link while that recipe's unit runs. */
-const earlierRecipe = {
-  dataDir: '/var/lib/seedling',
-  link: '/run/systemd/units/invocation:grove-upgrade.service',
-  waitsMs: 600_000,
-};
-
 /** Whether an upgrade has marked this data directory as one that it may still put back. */
 export function mayGoBack(dataDir: string): boolean {
   return existsSync(join(dataDir, fileName));
@@ -28,7 +21,7 @@ export function mayGoBack(dataDir: string): boolean {
 
 // i[impl daemon.downgrade-window]
 /** Null while nothing can take the node's data back. */
-export function downgradeWindowProblem({ dataDir, startedMs }: ControlSources): Problem | null {
+export function downgradeWindowProblem({ dataDir }: ControlSources): Problem | null {
   if (dataDir === undefined) return null;
   const path = join(dataDir, fileName);
   const problem = (untilMs: number | null) =>
@@ -40,7 +33,5 @@ export function downgradeWindowProblem({ dataDir, startedMs }: ControlSources): 
     // A file that cannot be read is there all the same.
     if (!isCode((error as Error).cause, 'ENOENT')) return problem(null);
   }
-  const unit = dataDir === earlierRecipe.dataDir && lstatSync(earlierRecipe.link, { throwIfNoEntry: false });
-  // The unit saves the data while the node is stopped, so only a node that started under the unit can lose anything.
-  return unit && unit.mtimeMs <= startedMs ? problem(startedMs + earlierRecipe.waitsMs) : null;
+  return null;
 }

@@ -25,7 +25,7 @@ export type Call =
   | { readonly method: 'compare'; readonly request: CompareRequest }
   | { readonly method: 'prepare' | 'recover' | 'forget'; readonly request: AppTask };
 
-/** Asks only for an answer. The refusal of an older helper serves as well. */
+/** Asks only for an answer. */
 export const ping = 'ping';
 
 /** Every answer but `begins` is the last one of its call. */

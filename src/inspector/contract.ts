@@ -131,9 +131,7 @@ export type FeedFrame =
       readonly now: number;
       readonly next: number;
       readonly actors: readonly ActorRecord[];
-      /** In the first frame: the records of the newest version's way through this node. `actors` has later states. */
-      readonly last_publish?: readonly MachineRecord[];
-      /** In the first frame, and absent from older nodes. It includes `last_publish`. */
+      /** In the first frame: the newest records, and the newest version's way through this node. `actors` has later states. */
       readonly past?: Past;
     }
   /**

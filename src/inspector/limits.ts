@@ -27,8 +27,6 @@ export const failuresKept = 32;
 /** How many records are kept since the start of the last publish: in total, and from before its version was verified. */
 export const publishRecordsMax = 1_000;
 export const publishLeadRecordsMax = 100;
-/** Records count as part of a publish for this long after its version was verified. */
-export const publishMs = 1_000;
 /** Events of the log in one frame. */
 export const eventsPerFrameMax = 256;
 /** Longest record as JSON. A longer one is sent without its fields. */

@@ -118,8 +118,8 @@ export interface FleetApp {
 
 /** Members that are missing from the counts for one cause. */
 export interface FleetGap {
-  /** `older`: its release reports no apps. `cut`: the report had no room for all apps. `without`: the member has no apps, or lacks the named app. */
-  readonly cause: 'older' | 'unreported' | 'cut' | 'without';
+  /** `cut`: the report had no room for all apps. `without`: the member has no apps, or lacks the named app. */
+  readonly cause: 'unreported' | 'cut' | 'without';
   /** Such as `does not report its apps`. */
   readonly text: string;
   readonly members_count: number;

@@ -16,7 +16,7 @@ export const payloadBytesLeaderMax = 245_760;
 export const capacityBytesMax = 8 * 1_048_576;
 export const membersMax = 2_000;
 export const paramsMax = 1_024;
-/** Most splices of a patch whose line names no capacity. Programs up to version 0.4.0 read no more. */
+/** Most splices of a patch whose line names no capacity. */
 export const payloadSplicesMax = 32;
 export const paramValueBytesMax = 65_536;
 export const labelCharactersMax = 64;

@@ -20,6 +20,7 @@ type AppSigner = Pick<Signer, 'publicKey' | 'sign'>;
 
 /** The files in docs/recipes, by the names of their apps. None has a source, so the figures are those of a grove without files. */
 const recipes = {
+  backup: 'backup',
   chrony: 'chrony',
   firewall: 'nftables',
   nginx: 'nginx',
@@ -27,7 +28,6 @@ const recipes = {
   reporter: 'environment-file',
   'ssh-keys': 'ssh-keys',
   'static-address': 'static-address',
-  'upgrade-grove': 'upgrade-grove-by-address',
   users: 'users',
   wireguard: 'wireguard',
 };

@@ -33,7 +33,7 @@ export async function withDatabaseCopy<Result>(
     const copy = new Connection({ path, durability: 'normal' });
     try {
       refuseDamaged(copy, source.path);
-      // Earlier releases open a backup's database in memory, where SQLite has no write-ahead log.
+      // The copy is one file, without a write-ahead log beside it.
       copy.pragma('journal_mode = delete');
     } finally {
       copy.close();

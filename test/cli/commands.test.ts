@@ -134,7 +134,7 @@ describe('for a person', () => {
     );
     expect(await text('status')).toContain('node         clinic-1, Grove 0.13.0, up 25 h 1 min\n');
     expect(await text('grove', 'status')).toContain('holds    2 members, 0 params\n');
-    expect(await text('grove', 'members')).toContain(`${other}  clinic-7  `);
+    expect(await text('grove', 'members')).toContain(`clinic-7  ${other.slice(0, 12)}  `);
     expect(await text('grove', 'peers')).toContain('LABEL');
     expect(await text('grove', 'payload')).toContain('leader key');
     expect(await text('grove', 'revoke', other)).toBe(
@@ -152,7 +152,7 @@ describe('for a person', () => {
       'renamed clinic-7 to Nelson, version 4\n',
     );
     expect(await text('grove', 'invite', 'nelson')).toMatch(
-      /^nelson is a member already: .*\n.*\n {2}seedling-ctl grove join grove1:/,
+      /^nelson is a member already: .*\n.*\n {2}seedling-ctl join grove1:/,
     );
     expect(await text('grove', 'history', '--limit', '1')).toContain(
       `  ~ member clinic-7 → Nelson (${other.slice(0, 12)})\n`,
@@ -207,7 +207,7 @@ describe('for a person', () => {
   it('an invite is shown as the command to run', async () => {
     await result('/grove/init', { label: 'clinic-1' });
     expect(await text('grove', 'invite', other, 'clinic-7')).toMatch(
-      /^invited clinic-7 .*: 2 members, version 2\non the new node run:\n {2}seedling-ctl grove join grove1:\S+\n$/,
+      /^invited clinic-7 .*: 2 members, version 2\non the new node run:\n {2}seedling-ctl join grove1:\S+\n$/,
     );
   });
 

@@ -111,8 +111,10 @@ describe('seedling-ctl page', () => {
     await run('set', 'greeting', 'kia ora');
     const feed = await openFeed(page, session);
     feed.say({ type: 'subscribe', channel: 'machines' });
-    const { last_publish: records } = await feed.frame((frame) => frame.type === 'actors');
-    expect(records?.[0]).toMatchObject({ from: null, event: { type: 'publish' } });
+    const { past } = await feed.frame((frame) => frame.type === 'actors');
+    expect(past?.records).toContainEqual(
+      expect.objectContaining({ from: null, event: expect.objectContaining({ type: 'publish' }) }),
+    );
     await run('set', 'greeting', 'mōrena');
     await feed.frame(
       (frame) => frame.type === 'records' && JSON.stringify(frame).includes('payload.verified'),

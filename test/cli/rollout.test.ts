@@ -90,7 +90,7 @@ it('on a terminal, status and set end with their result', async () => {
   expect(screen.at(-1)).toMatch(/^2 of 3 members are up to date/);
   expect(written.match(/[0-9a-f]{64}/g)).toHaveLength(1);
   expect((await watch('set greeting hi')).screen.at(-1)).toMatch(/^set greeting, version/);
-  expect((await run('set greeting ho')).stdout).toMatch(/^set greeting, version.*\n1 member follows/);
+  expect((await run('set greeting ho')).stdout).toMatch(/^1 member follows.*\nset greeting, version/);
 });
 
 // i[verify ctl.advice]
@@ -182,7 +182,7 @@ it('waiting ends with exit code 4 and names the reachable members that do not fo
   await fail(westport);
   const waited = await run('grove rollout --wait --timeout 0.3');
   expect(waited).toMatchObject(unfollowed('these members are not up to date: Westport.'));
-  expect(waited.stdout).toMatch(/Mobile van +4 +- +off since/);
+  expect(waited.stdout).toMatch(/Mobile van +[0-9a-f]{12} +4 +- +off since/);
   expect(JSON.parse((await run('--json grove rollout --timeout 0')).stderr)).toMatchObject({
     error: { code: 'not_followed', details: { members: ['Westport'] } },
   });
@@ -191,7 +191,7 @@ it('waiting ends with exit code 4 and names the reachable members that do not fo
 // i[verify ctl.wait]
 it('waiting ends with exit code 0 as soon as every reachable member follows, and says so once', async () => {
   const { exitCode, stdout, stderr } = await run('set greeting hei --wait', { onStderr: settle });
-  expect([exitCode, `${stdout}${stderr}`.match(/2 of 3 members/g)?.length]).toEqual([0, 1]);
+  expect([exitCode, `${stdout}${stderr}`.match(/is confirmed by the reachable members/g)?.length]).toEqual([0, 1]);
 });
 
 // i[verify ctl.wait]
@@ -214,7 +214,7 @@ it('a member that does not lead says where to wait', async () => {
 
 // i[verify grove.standing]
 it('lists members with their last known version and the time when they went off', async () => {
-  expect((await run('grove members')).stdout).toMatch(/Mobile van +4 +off since \d\d:\d\d/);
+  expect((await run('grove members')).stdout).toMatch(/Mobile van +[0-9a-f]{12} +4 +off since \d\d:\d\d/);
 });
 
 // i[verify ctl.wait]

@@ -197,15 +197,6 @@ describe('in a pipe', () => {
       .map((row) => row.split(/ {2,}/));
 
   // i[verify ctl.tables]
-  it('members and keys begin with the whole fingerprint', async () => {
-    const whole = expect.stringMatching(/^[0-9a-f]{64}$/);
-    const [heading, ...members] = await rowsOf('members');
-    expect(heading?.slice(0, 2)).toEqual(['FINGERPRINT', 'LABEL']);
-    expect(members.map(([first]) => first)).toEqual([...labels, 'office'].map(() => whole));
-    expect(await rowsOf('keys list')).toContainEqual([whole, expect.any(String), longLabel]);
-  });
-
-  // i[verify ctl.tables]
   it('members that stand alike have a row each', async () => {
     const rows = await rowsOf('rollout');
     for (const label of labels)
@@ -290,11 +281,10 @@ it.each([
 });
 
 // i[verify ctl.words]
-it.each([
-  ['invite clinic-7', /^ {2}seedling-ctl grove join grove1:/m, /^ {2}seedling-ctl join grove1:/m],
-  ['version', /^settings +version \d/m, /^grove +version \d/m],
-  ['rollout', /^office .* \d followed/m, /^office .* \d up to date/m],
-])('%s keeps its released words in a pipe only', async (line, released, today) => {
-  expect((await piped(line)).text).toMatch(released);
-  expect(await onTerminal(line)).toMatch(today);
-});
+it.each(['invite clinic-7', 'version', 'members', 'members office', 'keys list', 'grove status', 'apps list', 'apps fleet', 'set motd hi --dry-run'])(
+  '%s says the same in a pipe and on a terminal',
+  async (line) => {
+    const words = (text: string) => text.split(/\s+/).filter(Boolean).toSorted();
+    expect(words((await piped(line)).text)).toEqual(words(await onTerminal(line)));
+  },
+);

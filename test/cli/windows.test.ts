@@ -241,12 +241,9 @@ it('changed hours that are unclear meet a guard with the cause, and unchanged on
 });
 
 // i[verify window.echoed]
-it('set says how it read the hours, on a terminal only', async () => {
-  const { stdout } = await ctl(['--data-dir', node.directory, 'set', 'quiet-hours', '9pm-5am UTC'], {
-    terminal: true,
-  });
+it('set says how it read the hours', async () => {
+  const { stdout } = await ctl(['--data-dir', node.directory, 'set', 'quiet-hours', '9pm-5am UTC']);
   expect(stdout).toContain('read as a window: daily from 21:00 to 05:00 the next day, in UTC');
-  expect((await run('set quiet-hours 8pm-5am')).said).not.toContain('read as');
 });
 
 // i[verify window.split-secret]

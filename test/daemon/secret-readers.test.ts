@@ -57,7 +57,7 @@ it('advice on secrets comes with the end of a standby, a revocation and a hand-o
   const dropped = await leader.run('grove', 'standby', 'remove', 'clinic-2');
   expect(dropped).toContain('clinic-2 can still read db-token');
   expect(dropped).toMatch(
-    /grove param set db-token --kind password --file FILE( --for (office|clinic-1)){2}\n/,
+    /seedling-ctl set db-token --kind password --file FILE( --for (office|clinic-1)){2}\n/,
   );
   await expect.poll(() => next.control.status()).toMatchObject({ current_seq: 7 });
 
@@ -79,7 +79,7 @@ it('the command that a takeover prints drops the former leader from the readers'
   const { seq } = await leader.json('grove', 'standby', 'add', 'clinic-1');
   await expect.poll(() => next.control.status()).toMatchObject({ current_seq: seq });
   const printed =
-    /seedling-ctl (grove param set .*)\n/.exec(
+    /seedling-ctl (set .*)\n/.exec(
       await next.run('grove', 'take-over', '--accept=leader-heard'),
     )?.[1] ?? '';
   const file = join(temporaryDirectory(), 'token');
@@ -108,9 +108,9 @@ it('found-again advises a new value for each secret that the lost leader could r
   await expect.poll(secrets).toContain(next.fingerprint);
   const printed = await next.run('grove', 'found-again', '--accept=leader-heard');
   expect(printed).toMatch(
-    /the lost leader could read .*\n {2}seedling-ctl grove param set db-token --kind password/,
+    /the lost leader could read .*\n {2}seedling-ctl set db-token --kind password/,
   );
-  expect(printed).not.toContain('param set greeting');
+  expect(printed).not.toContain('set greeting');
 });
 
 // i[verify grove.recovery-answer]

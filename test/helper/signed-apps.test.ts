@@ -2,7 +2,6 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { reportedApps } from '../../actors/apps/app-summary.ts';
 import { oncePerNode } from '../../actors/per-node.ts';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
 import { startNode } from '../../src/daemon/node.ts';
@@ -12,6 +11,7 @@ import { makeSigningKey, type SigningKey } from '../apps/signing-key.ts';
 import { ctl } from '../cli/ctl.ts';
 import { longRun } from '../long-run.ts';
 import { withDatabase } from '../support/migrated-database.ts';
+import { storedApps } from '../support/stored-apps.ts';
 import { helperPlace, ownUser } from './helper-fixture.ts';
 
 let place: ReturnType<typeof helperPlace>;
@@ -148,7 +148,7 @@ async function start({ hasHelper = true, dataDir = withDatabase(temporaryDirecto
   };
   if (isNew) await run('init');
   const store = oncePerNode(({ ports }) => ports.store)(node.system.supervisor.system);
-  const report = () => reportedApps(store);
+  const report = () => storedApps(store);
   return {
     node,
     helper,

@@ -117,7 +117,7 @@ it('a signed app is listed with its digest and signer, also on a member that can
   settle();
   const { stdout } = await run('apps fleet');
   expect(stdout).toMatch(/^shop +1 +1 refused/m);
-  expect(stdout).toMatch(/1 member: definition [0-9a-f]{12}, signed by SHA256:/);
+  expect(stdout).toMatch(/1 member: release \d+, signed by SHA256:/);
 });
 
 async function installShop(

@@ -41,11 +41,9 @@ it("the script for upgrades takes only Grove's package for this architecture", (
   expect(check('till', own)).toEqual([1, expect.stringContaining('is till for')]);
 });
 
-it.each(['packaging/upgrade.sh', 'docs/recipes/upgrade-grove-by-address.yaml'])(
-  '%s puts the data back, and neither copies nor erases a block store',
-  (file) => {
+it('the script for upgrades puts the data back, and neither copies nor erases a block store', () => {
     const { cwd, write, run } = makePlace();
-    const text = readFileSync(join(root, file), 'utf8').replaceAll('\\\n', '');
+    const text = readFileSync(script, 'utf8').replaceAll('\\\n', '');
     const runLine = (line: RegExp) => run(line.exec(text)?.[0].replaceAll('/var/lib', cwd) ?? 'false');
     const blocks = ['seedling-helper/users/root/copies/till/a', 'seedling/copies/till/a', 'seedling/files/a'];
     const data = ['seedling-helper/users/root/journal/copies', 'seedling/grove.db', 'seedling/journal/files'];
@@ -57,5 +55,4 @@ it.each(['packaging/upgrade.sh', 'docs/recipes/upgrade-grove-by-address.yaml'])(
     runLine(/tar -xf data.tar.*/);
     const having = (word: string) => run(`grep -rl ${word} seedling*`).split('\n').sort();
     expect([having('earlier'), having('later')]).toEqual([data, blocks]);
-  },
-);
+});

@@ -14,7 +14,6 @@ import {
 import {
   failuresKept,
   pastBytesMax,
-  publishMs,
   recordBytesMax,
   recordsKept,
 } from '../../src/inspector/limits.ts';
@@ -166,12 +165,11 @@ describe('the flight recorder', () => {
 it('the recorder keeps the last publish after newer records have filled its ring', () => {
   const { actor, recorder } = record();
   actor.send({ type: 'publish' });
-  expect(recorder.lastPublish()).toEqual([]);
   actor.send({ type: 'payload.verified' });
-  const publish = recorder.lastPublish();
+  const publish = recorder.past().records;
   expect(publish[0]).toMatchObject({ event: { type: 'publish' } });
   for (let seq = 0; seq < recordsKept; seq += 1) actor.send({ type: 'count', seq, secret: '' });
-  expect(recorder.lastPublish().slice(0, publish.length)).toEqual(publish);
+  expect(recorder.past().records.slice(0, publish.length)).toEqual(publish);
 });
 
 describe('the past that a page gets', () => {
@@ -188,7 +186,7 @@ describe('the past that a page gets', () => {
     expect(story(recorder.past())).toEqual(['count']);
     actor.send({ type: 'publish' });
     actor.send({ type: 'payload.verified' });
-    vi.advanceTimersByTime(publishMs + 1);
+    vi.advanceTimersByTime(1_000);
     count();
     expect(story(recorder.past())).toEqual(['count', 'publish', 'payload.verified', 'count']);
     actor.send({ type: 'payload.rejected', reason: 'late', secret: '' });

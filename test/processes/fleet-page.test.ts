@@ -86,7 +86,7 @@ describe('the page on params and trials', () => {
     expect(stdout).toMatch(/^192\.0\.2\.9$/m);
     expect(stderr).toContain('from the group north\n');
     expect(stdout).toMatch(/^ntp-server +text +member clinic-2 +1 +192\.0\.2\.7$/m);
-    expect((await leader.ctl('members')).stdout).toMatch(/clinic-1 +north /);
+    expect((await leader.ctl('members')).stdout).toMatch(/clinic-1 +[0-9a-f]{12} +north /);
     expect((await leader.ctl('history')).stdout).toContain(
       '+ ntp-server (for the group north) = 192.0.2.9\n',
     );

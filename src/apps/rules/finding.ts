@@ -2,14 +2,13 @@
 export interface Finding {
   /**
    * `unknown-name`: no level has the followed name. `no-value`: these members lack it. `no-follow`: an app param lacks its line in `follow`.
-   * `unfollowed`: only from the `check` of 0.5.0. `doubt`: in the text of a definition. `unchecked`: the check took too long.
+   * `doubt`: in the text of a definition. `unchecked`: the check took too long.
    * `split-secret`: two apps of a member take one secret at different hours. `plain-secret`: an app's password is set as plain text.
    */
   readonly code:
     | 'unknown-name'
     | 'no-value'
     | 'no-follow'
-    | 'unfollowed'
     | 'refused-value'
     | 'template'
     | 'window'

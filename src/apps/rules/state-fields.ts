@@ -1,8 +1,8 @@
 /**
  * The fields that `apps show` adds to a definition. The parser ignores them and the page's editor drops them.
  *
- * `apps show --json | apps create --from -` must work with every released command line, and each of them refuses a field that its own
- * lists lack. So a client names the fields that it knows, and the node sends no others but those of version 0.3.0.
+ * `apps show --json | apps create --from -` must work with the command line of another release, which refuses a field that its own
+ * lists lack. So a client names the fields that it knows, and the node sends no others but those of the first two lists.
  */
 
 /** Sent to every client. Never add to these two lists. */

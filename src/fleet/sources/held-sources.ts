@@ -24,7 +24,7 @@ export function withUses(
     if (isUsed(source)) return 'present';
     const unused = all.filter((other) => other.app === source.app && !isUsed(other));
     const were = (use: HeldSource['use']) => unused.filter(({ sha256 }) => uses.get(sha256) === use);
-    // The list of an older program has no uses.
+    // A stored list may have no uses.
     const previous = [were('present'), were('previous'), unused.slice(0, 1)].find(({ length }) => length > 0);
     return previous?.includes(source) ? 'previous' : undefined;
   };

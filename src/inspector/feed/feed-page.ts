@@ -213,9 +213,13 @@ export class FeedPage implements FeedReader {
     // A page that subscribes again and again without reading must not make the node buffer the past each time.
     const isFull = this.#socket.bufferedAmount > waitingBytesMax;
     const gap: Past = { records: [{ kind: 'gap', at: now }], actors: [] };
-    const past = () =>
-      isFull ? { past: gap } : { last_publish: recorder.lastPublish(), past: this.#hub.past() };
-    this.#send({ type: 'actors', now, next, actors: this.#hub.actors(), ...(lost === 0 && past()) });
+    this.#send({
+      type: 'actors',
+      now,
+      next,
+      actors: this.#hub.actors(),
+      ...(lost === 0 && { past: isFull ? gap : this.#hub.past() }),
+    });
     if (lost > 0) this.#send({ type: 'records', now, first: next, lost, records: [] });
     this.#changed = new Set(this.#watched);
   }

@@ -443,7 +443,7 @@ class Turn {
   #note(linkId: string, hello: HelloMessage): TreeLink | null {
     const link = this.#link(linkId);
     if (link === undefined) return null;
-    const claimed = this.#claimOf(hello);
+    const claimed = claimOf(hello);
     // A hello that wants payloads and claims nothing new asks for what was announced, or the peer lost the link that brought it.
     const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
     const noted = this.#edit(link);
@@ -923,16 +923,6 @@ class Turn {
     return linkOf(this.state, this.state.source);
   }
 
-  /**
-   * The version that a hello claims. An older program omits `line`, the terms of the payload: when both nodes hold the
-   * same payload, the line is taken from our own version.
-   */
-  #claimOf({ our_seq: seq, our_payload_hash: hash, line }: HelloMessage): Version {
-    const { version } = this.state.newest;
-    if (hash === version.hash) return version;
-    return line === undefined ? { seq, hash } : { seq, hash, line };
-  }
-
   /** What a peer holds never becomes less while the link lasts. */
   #noteHeld(linkId: string, version: Version): void {
     const link = this.#link(linkId);
@@ -1032,4 +1022,9 @@ function longestUnannounced(links: readonly TreeLink[], max: number): readonly T
 
 function newerOf(newest: Version | null, { version }: Announcer): Version {
   return newest !== null && !isLater(version, newest) ? newest : version;
+}
+
+/** The version that a hello claims. */
+function claimOf({ our_seq: seq, our_payload_hash: hash, line }: HelloMessage): Version {
+  return line === undefined ? { seq, hash } : { seq, hash, line };
 }

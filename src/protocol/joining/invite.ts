@@ -20,7 +20,7 @@ interface Inviter {
 export interface Invite {
   /** Where to dial, best first, each with the fingerprint expected there: IP addresses, at most 16. */
   readonly inviters: readonly Inviter[];
-  /** Inviters with host names, at most 4. Absent when there are none. Older programs ignore this field. */
+  /** Inviters with host names, at most 4. Absent when there are none. */
   readonly names?: readonly Inviter[];
   readonly leader_fp: string;
   /** 64 hex digits; null in an invite given as ADDR INVITER_FP LEADER_FP. */
@@ -29,7 +29,7 @@ export interface Invite {
   readonly grove_id: string | null;
   /** 64 hex digits: with it the new member knows whom to believe should the leader's key be stolen. */
   readonly recovery_key?: string;
-  /** The leader dials the invited node, which lets it in while it joins. Older programs ignore this field. Never in a token. */
+  /** The leader dials the invited node, which lets it in while it joins. Never in a token. */
   readonly leader_dials?: true;
 }
 

@@ -8,7 +8,7 @@ import { withOnly } from './narrowed.ts';
 
 const isApp = ({ kind }: Value) => kind === 'app';
 
-/** Also true for an empty value, whose kind keeps an older program from leading. */
+/** Also true for an empty value. */
 export function usesApps({ params, values = [], trial }: Payload): boolean {
   return params.some(isApp) || values.some(isApp) || trial?.set.some(isApp) === true;
 }

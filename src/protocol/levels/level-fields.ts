@@ -1,9 +1,8 @@
 /**
- * Reads and writes the payload fields `groups`, `values` and `trial`. Released programs accept a payload whatever these fields
- * hold, so a field of the wrong form is an unknown part here too, and no reason to refuse the payload.
+ * Reads and writes the payload fields `groups`, `values` and `trial`. A field of the wrong form is an unknown part, and no reason to
+ * refuse the payload.
  *
- * A displaced trial stands in `after.displaced`, because a released standby cannot take over a payload with a new field elsewhere. The
- * readers of its secrets are nested as deeply as a line allows.
+ * In the signed form, a displaced trial stands in `after.displaced`. The readers of its secrets are nested as deeply as a line allows.
  */
 
 import { isCount, isObject } from '../encoding/strict-json.ts';

@@ -1,11 +1,10 @@
 /**
  * The capacity of a grove: the size up to which its leader lets a payload grow.
  *
- * Programs up to version 0.4.0 read no payload above the default, so an operator raises it only when every member is known to run a
- * newer one. It is a field of the payload, so it is signed and outlives a change of leaders. A node that joins, heals or was off does not
+ * It is a field of the payload, so it is signed and outlives a change of leaders. A node that joins, heals or was off does not
  * have that field yet, so a line with a payload names the capacity at its start. The leader's roster proves it (`roster.ts`).
  *
- * What must always hold: a grove at the default capacity has no such field, and its bounds are those of version 0.4.0.
+ * What must always hold: a grove at the default capacity has no such field, and has the bounds of `limits.ts`.
  */
 import { isHex } from '../encoding/hex.ts';
 import { isObject } from '../encoding/strict-json.ts';

@@ -5,9 +5,8 @@
  * that, so a request is published as a version and stays in the later ones. It names an app, a level or a param, and so has no
  * room for a value or a command.
  *
- * Versions 0.1.0 and 0.2.0 report `upgrade-needed` for a new field of the payload, and then cannot take over. They accept new
- * fields inside the object `after`, so the requests are written there. A payload that needs no `after` gets `noBase` in its place.
- * Versions up to 0.4.0 refuse a new field in a request to retry, so restarts have a list of their own there.
+ * In the signed form the requests stand inside the object `after`, and restarts have a list of their own there. A payload that needs
+ * no `after` gets `noBase` in its place.
  *
  * What must always hold: only this file knows where the requests stand in the JSON. The typed view has the field `retries`,
  * and its `after` names only a version.
@@ -28,16 +27,13 @@ type JsonObject = { readonly [key: string]: Json };
 /** Requests of each kind in one payload. Beyond this number the oldest request is dropped. */
 export const retriesMax = 64;
 
-/** Without a later issue, released programs use `after` only as an upper bound of a version's number. This one bounds nothing. */
+/** Without a later issue, `after` is only an upper bound of a version's number. This one bounds nothing. */
 const noBase: Version = { hash: '0'.repeat(64), seq: integerMax };
-/**
- * In place of `noBase` beside marks of returns. A standby of 0.8.0 hashes the payload as it has understood it when it takes over, and a
- * wrong hash sets the history aside. It would drop the marks with `noBase`, and would drop an empty `retries` too.
- */
+/** The signed form has this in place of `noBase` beside marks of returns. */
 const noBaseWithReturns: Version = { ...noBase, hash: 'f'.repeat(64) };
 
 // g[impl retry.field]
-/** The field `after` of a payload with requests, a displaced trial or marks of returns. Released programs know `noBase` only beside `retries`. */
+/** The field `after` of a payload with requests, a displaced trial or marks of returns. `noBase` is signed only beside `retries`. */
 export function afterWithRetries(
   retries: readonly Retry[],
   after?: Version,

@@ -1,6 +1,6 @@
 /**
  * The marks of returns to earlier releases. A member that skipped a release cannot tell by itself that the release is older than its data.
- * Like the requests of `retries.ts`, the marks stand inside `after`, where they do not keep an older standby from leading.
+ * Like the requests of `retries.ts`, the marks stand inside `after` in the signed form.
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues, definitionIn } from '../levels/assigned-apps.ts';

@@ -55,6 +55,20 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
     return isLost || (this.isUpstream(link) && !links.some((other) => this.isUpstream(other)));
   }
 
+  // g[impl report.too-old]
+  /** A member that was refused for its age counts as lost. Returns whether that is news: the member dials again and again. */
+  noteTooOld(fp: string, now: number): boolean {
+    const { standing, lost, known } = this.facts;
+    const noted = lost.find((link) => link.fp === fp && link.isTooOld);
+    const isNews = noted === undefined || (known.get(fp)?.heardMs ?? noted.sinceMs) > noted.sinceMs;
+    if (!isNews || !isListed(standing?.members ?? [], fp)) return false;
+    this.facts.lost = [
+      ...lost.filter((link) => link.fp !== fp),
+      { fp, sinceMs: now, hasLeft: false, isTooOld: true },
+    ];
+    return true;
+  }
+
   /** The peer is linked again. Returns its loss, if it had been lost. */
   endLoss(peer: string): LostLink | undefined {
     const loss = this.facts.lost.find(({ fp }) => fp === peer);

@@ -54,7 +54,7 @@ export interface KnownReport extends ReportHistory {
   readonly heardMs: number;
   /** Another member brought the report, not the author's own link. */
   readonly isRelayed?: boolean;
-  /** On the leader: the neighbour that brought a relayed report. It stands in for the upstream that older programs do not name. */
+  /** On the leader: the neighbour that brought a relayed report. It stands in for the upstream in a report that was made without a link. */
   readonly deliveredBy?: Upstream;
   /** On the leader: the author's last processes before the present one, the latest last. */
   readonly ended?: readonly EndedProcess[];

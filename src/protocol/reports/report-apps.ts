@@ -37,7 +37,7 @@ export interface ListedApp {
   readonly seq: number | null;
   /** The digests of the first three grove params that the app follows, for `listsName`. */
   readonly follows: string;
-  /** The digests of its other params, for an app with three or more. Absent in reports of release 0.3.0, and when they had no room. */
+  /** The digests of its other params, for an app with three or more. Absent when they had no room. */
   readonly alsoFollows?: string;
   /** The report had no room for the app's params. */
   readonly areParamsCut?: true;
@@ -47,7 +47,7 @@ export interface ListedApp {
   readonly sealedReason?: string;
   /** The member has a reason for which its report had no room. */
   readonly isReasonCut?: true;
-  /** The reason begins with Grove's own words, and the definition lets the leader see a command's output. Version 0.3.0 says neither. */
+  /** The reason begins with Grove's own words, and the definition lets the leader see a command's output. */
   readonly hasOwnReason?: true;
   readonly tellsLeader?: true;
   /** One of the last ten health checks has failed, or else an earlier one of the last day. */
@@ -85,7 +85,7 @@ export const listedAppsMax = 160;
 const digestDigits = 12;
 const addressesMax = 2;
 const reasonLetter = 'o';
-/** They follow `reasonLetter`, which version 0.3.0 looks for in the third place. */
+/** They follow `reasonLetter`, which stands in the third place. */
 const flagLetters = {
   hasOwnReason: 'g',
   tellsLeader: 't',
@@ -99,8 +99,7 @@ const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
 /** Stands for an empty `alsoFollows`. */
 const noOthers = '-';
 /**
- * Ends a list whose params are omitted. Earlier releases cannot parse it, so they treat the list as truncated, and not as apps
- * without params.
+ * Ends a list whose params are omitted. Without this mark, the entries would read as apps without params.
  */
 const withoutParams = '~';
 const firstParamsCharacters = 3 * digestCharacters;

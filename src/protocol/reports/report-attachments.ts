@@ -1,13 +1,13 @@
 /**
  * The parts of a report that travel beside it.
  *
- * A report has 1,920 bytes, which earlier releases enforce, and is sent again after every publish. The lists of a site with many apps are
+ * A report has at most 1,920 bytes, and is sent again after every publish. The lists of a site with many apps are
  * longer than that, rarely change, and are the same on most sites. So such a list is an attachment: a JSON object whose text is cut into
  * chunks. The report names the chunks by their digests, and a link carries each chunk once (`wire/link-chunks.ts`).
  *
  * What must always hold:
  * - A chunk is found only by its digest, so the report's signature covers its attachments.
- * - A report is true without its attachments, which an earlier release drops: its own fields then say that they are cut.
+ * - A report is true without its attachments: its own fields then say that they are cut.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { encodeBase64url } from '../encoding/base64.ts';

@@ -66,8 +66,7 @@ export function divideParams(all: FollowedParams, assigned: readonly AssignedPar
 
 // g[impl report.derived]
 /**
- * The chunks that the leader computes itself. They include the empty `params` of a site with only signed apps, which an older hub
- * would drop.
+ * The chunks that the leader computes itself. They include the empty `params` of a site with only signed apps.
  */
 export function deriveChunks(mask: string, assigned: readonly AssignedParams[]): Chunks {
   const included = ascending(assigned).filter((_, index) => !hasBit(mask, index));

@@ -12,7 +12,7 @@ export type FetchProgress = {
   readonly obstacle?: string;
   /** With `no-room`: how much has to be freed. */
   readonly missing_bytes?: number;
-  /** All files are here, and the app is putting them in place. An older leader ignores this field, and shows the fetch as almost done. */
+  /** All files are here, and the app is putting them in place. */
   readonly is_placing?: true;
 };
 

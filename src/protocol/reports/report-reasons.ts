@@ -13,14 +13,14 @@ export const reasonBytesMax = 300;
 /** With the advice and the command's error, this fits a screen of 24 lines. */
 export const reasonLinesMax = 6;
 
-/** For Grove's own words and an output together. Released leaders read no more. */
+/** For Grove's own words and an output together. `openReason` reads no more. */
 const sealedBytesMax = 421;
 /** A path or an address is not shortened below this length. */
 const wordBytesMin = 40;
 
 /** Why an app fails. */
 export interface AppReason {
-  /** Grove's own words: a pattern, a path, an error of the system, a time-out. Empty from version 0.3.0. */
+  /** Grove's own words: a pattern, a path, an error of the system, a time-out. Empty in a stored report without `hasOwnReason`. */
   readonly own: string;
   /** What the failed command printed. Null unless the definition lets the leader see it. */
   readonly output: string | null;

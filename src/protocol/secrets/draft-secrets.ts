@@ -50,15 +50,13 @@ export interface SecretSealer {
   randomBytes(length: number): Uint8Array;
   /** Fingerprints of readers that get no key to this value, because they are readers only by an undone change. */
   withheldFrom?(secret: SealedValue): readonly string[];
-  /** From a program that calls `planKeys` itself. A node finds its wrapped keys in the key cache. */
-  readonly prepared?: PreparedKeys | undefined;
   /** New keys that were wrapped before the change, by the name of a secret with named readers, of the grove key, or `triedKeyName`. */
   readonly reserved?: Map<string, Uint8Array> | undefined;
   /** Collects the reserved keys that a draft takes. */
   readonly taken?: Uint8Array[];
 }
 
-/** The sealer of a new grove, and one that was written for 0.2.0, know of no undone change. */
+/** The sealer of a new grove knows of no undone change. */
 function withheldReaders(sealer: SecretSealer, secret: SealedValue): readonly string[] {
   return sealer.withheldFrom?.(secret) ?? [];
 }
@@ -69,15 +67,6 @@ export function newcomerKeys(change: Change): readonly string[] {
   return admitted.flatMap(({ key }) =>
     typeof key === 'string' && publicKeyRefusal(key) === null ? [key] : [],
   );
-}
-
-/** A grove key, wrapped for members in advance. It serves one change. */
-export interface PreparedKeys {
-  readonly key: Uint8Array;
-  /** Not the grove key in force. */
-  readonly isNew: boolean;
-  /** By fingerprint. */
-  readonly wrapped: ReadonlyMap<string, string>;
 }
 
 export type SecretChange = Extract<Change, { kind: 'secret' }>;
@@ -115,9 +104,6 @@ class SecretDraft {
         return key === null ? [] : [[fp, key] as const];
       }),
     );
-    const { prepared } = sealer;
-    if (prepared?.isNew === false && isSame(prepared.key, this.#groveKey))
-      this.#wrapped = new Map([...prepared.wrapped, ...this.#wrapped]);
   }
 
   // g[impl secret.revoked]
@@ -194,9 +180,8 @@ class SecretDraft {
   }
 
   #newGroveKey(): Uint8Array {
-    const { prepared } = this.#sealer;
-    this.#wrapped = prepared?.isNew === true ? prepared.wrapped : new Map();
-    return prepared?.isNew === true ? prepared.key : newKey(groveKeyName, this.#sealer);
+    this.#wrapped = new Map();
+    return newKey(groveKeyName, this.#sealer);
   }
 
   #put(secret: Secret): void {
@@ -352,7 +337,7 @@ function isSame(left: Uint8Array, right: Uint8Array | null): boolean {
 // g[impl secret.prepared]
 /**
  * The wrapped keys that a change needs, as steps of `stepMembers` members each, so that the node can do other work in between.
- * Null when the change itself can wrap them in one step. `leavesOut`: as in the options of the draft.
+ * None when the change itself can wrap them in one step. `leavesOut`: as in the options of the draft.
  */
 export function planKeys(
   current: Payload,
@@ -360,10 +345,10 @@ export function planKeys(
   sealer: SecretSealer,
   stepMembers: number,
   leavesOut = false,
-): { readonly steps: readonly (() => void)[]; readonly prepared: PreparedKeys } | null {
+): readonly (() => void)[] {
   const keys = groveKeyOf(current);
   const isFirst = keys === null && setsSecretForAll(current, change);
-  if (keys === null && !isFirst) return null;
+  if (keys === null && !isFirst) return [];
   const isNew = isFirst || leavesOut || removesMembers(change);
   const shared = secretsOf(current).find((secret) => secret.for === undefined);
   const withheld = new Set(shared && withheldReaders(sealer, shared));
@@ -372,17 +357,16 @@ export function planKeys(
     ...current.members.filter((_, index) => isNew || keys?.keys[index] === null),
     ...(change.kind === 'enrol' ? change.newcomers : []),
   ].filter(({ fp }) => !revoked.has(fp) && !withheld.has(fp) && sealer.keyOf(fp) !== null);
-  if (lacking.length <= stepMembers) return null;
+  if (lacking.length <= stepMembers) return [];
   const key = isNew ? reserveKey(groveKeyName, sealer) : openGroveKey(current, sealer.own);
-  if (key === null) return null;
-  const wrapped = new Map([...(keyCache.wrapped.get(key) ?? [])].map(([fp, entry]) => [fp, entry.key]));
-  const left = lacking.filter(({ fp }) => !wrapped.has(fp));
+  if (key === null) return [];
+  const wrapped = keyCache.wrapped.get(key);
+  const left = lacking.filter(({ fp }) => wrapped?.has(fp) !== true);
   const place = { groveId: current.grove_id, secret: groveKeyName };
-  const steps = Array.from({ length: Math.ceil(left.length / stepMembers) }, (_, step) => () => {
+  return Array.from({ length: Math.ceil(left.length / stepMembers) }, (_, step) => () => {
     const members = left.slice(step * stepMembers, (step + 1) * stepMembers).map(({ fp }) => fp);
-    for (const { fp, key: sealed } of wrapAndCache(members, key, place, sealer)) wrapped.set(fp, sealed);
+    wrapAndCache(members, key, place, sealer);
   });
-  return { steps, prepared: { key, isNew, wrapped } };
 }
 
 /** For a payload without a grove key, in which every secret has named readers. */
@@ -478,8 +462,8 @@ export interface SecretToSet extends Place {
 export interface NextGrove {
   readonly groveId: string;
   readonly leader_fp: string;
-  /** The leaders whose machines may be stolen. Programs written for 0.1.0 omit the list, which then has the old payload's leader. */
-  readonly lost?: readonly string[];
+  /** The leaders whose machines may be stolen. */
+  readonly lost: readonly string[];
 }
 
 // g[impl secret.carried]
@@ -490,7 +474,7 @@ export interface NextGrove {
  */
 export function carrySecrets(
   from: Payload,
-  { groveId: grove_id, leader_fp, lost = [from.leader_fp] }: NextGrove,
+  { groveId: grove_id, leader_fp, lost }: NextGrove,
   sealer: SecretSealer,
 ): { readonly secrets: readonly SecretEntry[]; readonly toSet: readonly SecretToSet[] } {
   const isLost = (fp: string) => lost.includes(fp) && fp !== leader_fp;

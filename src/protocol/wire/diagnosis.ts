@@ -29,7 +29,7 @@ export const diagnosisRouteMax = 16;
 const failureCharactersMax = 512;
 const challengeCharactersMax = 64;
 
-/** In the place of an app, this asks about the node. It is a valid name, so that hubs of 0.5.0 forward the exchange. */
+/** In the place of an app, this asks about the node. It has the form of an app's name, which the message requires. */
 export const nodeItself = 'grove-diagnosis-of-the-node-itself';
 
 export const diagnosisSteps = ['open', 'challenge', 'run', 'answer'] as const;

@@ -1,4 +1,4 @@
-/** Judges a peer's hello: whether the link continues, and which protocol version both nodes speak. */
+/** Judges a peer's hello: whether the link continues. */
 
 import { nilUuid } from '../payload/names.ts';
 import { isLater } from '../payload/payload-order.ts';
@@ -14,15 +14,12 @@ export interface OurStanding {
   readonly leaderFingerprint: string;
   /** Null while joining a grove whose id is not known yet. */
   readonly groveId: string | null;
-  readonly protocolVersion: number;
 }
 
 export type HelloVerdict =
-  | {
-      readonly kind: 'accept';
-      /** The protocol version both sides speak. */
-      readonly speak: number;
-    }
+  | { readonly kind: 'accept' }
+  /** The peer's program is too old. Answer as for `abort`, and report the peer. */
+  | { readonly kind: 'too-old'; readonly reason: AbortReason }
   /** Answer with an `abort` and close as `aborted`. */
   | { readonly kind: 'abort'; readonly reason: AbortReason }
   /** Close as `protocol_error`. */
@@ -49,9 +46,9 @@ export function judgeHello(
     };
   }
   // g[impl message.protocol-version]
-  // Releases before 0.5.0 do not say `large`.
+  // Without `large` the peer could not read a long patch, and would stay behind with no known reason.
   if (hello.protocol_version < protocolVersion || hello.large !== true)
-    return { kind: 'abort', reason: otherReason('unsupported_protocol_version') };
+    return { kind: 'too-old', reason: otherReason('unsupported_protocol_version') };
   // g[impl message.grove-mismatch]
   if (hello.grove_id !== nilUuid && ours.groveId !== null && hello.grove_id !== ours.groveId) {
     return { kind: 'abort', reason: 'grove_mismatch' };
@@ -59,7 +56,7 @@ export function judgeHello(
   // g[impl message.seq-regression]
   // What it says is stored, and one process stores rising numbers only.
   if (isLater(versionOf(claimed), versionOf(hello))) return { kind: 'abort', reason: 'seq_regression' };
-  return { kind: 'accept', speak: Math.min(ours.protocolVersion, hello.protocol_version) };
+  return { kind: 'accept' };
 }
 
 function versionOf({ our_seq: seq, line }: Pick<HelloMessage, 'our_seq' | 'line'>): Version {

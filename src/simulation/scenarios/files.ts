@@ -104,12 +104,11 @@ export const travellingFiles: readonly Scenario[] = [
   },
   {
     name: 'files-deltas',
-    about:
-      'The second edition meets a hub that spoils its deltas, a hub that knows none, like 0.6.0, and damaged bases.',
+    about: 'The second edition meets a hub that spoils its deltas, a hub that was off, and damaged bases.',
     nodes: 6,
     nodesMin: 5,
     write: (random, nodes) => ({
-      sites: { hubs: [1, 2], withoutPacking: [2] },
+      sites: { hubs: [1, 2] },
       plan: [
         ...assignEdition(0, 1, sitesOf(nodes)),
         ...each(minute, 'expect-files', sitesOf(nodes)),

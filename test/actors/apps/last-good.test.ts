@@ -1,12 +1,12 @@
 /** Whole nodes whose apps find back to a state that worked, also when a second thing goes wrong. */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { reportedApps } from '../../../actors/apps/app-summary.ts';
 import { actorOfApp } from '../../../machines/index.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../src/apps/rules/index.ts';
 import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
 import { StoreError } from '../../../src/store/index.ts';
+import { storedApps } from '../../support/stored-apps.ts';
 import { problemsOf, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 
@@ -341,7 +341,7 @@ describe('a tried value', () => {
       program === 'health' ? { exitCode: 1 } : { exitCode: 0, ms: 300_000 };
     grove.advance(30_000);
     expect(state()[1]).toBe('undoing');
-    expect(reportedApps(member.store).apps).toEqual({ followed: 0, waiting: 1, failing: 0 });
+    expect(storedApps(member.store).apps).toEqual({ followed: 0, waiting: 1, failing: 0 });
   });
 });
 

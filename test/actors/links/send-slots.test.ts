@@ -1,5 +1,6 @@
 /** The bounds on payloads in a node's send buffers. */
 import { expect, it } from 'vitest';
+import { unsupervisedInbox } from '../../../actors/inbox.ts';
 import {
   SendSlots,
   slotLookMs,
@@ -27,7 +28,7 @@ function linkNamed(id: string) {
 function slotsTakenBy(count: number, size: typeof whole) {
   const manual = new ManualClock();
   const clock = Object.assign(manual, { monotonicMs: () => manual.now() });
-  const slots = new SendSlots(clock);
+  const slots = new SendSlots(clock, unsupervisedInbox());
   const holders = Array.from({ length: count }, (_, index) => linkNamed(`slow ${index}`));
   for (const link of holders) slots.take(link, size);
   return { slots, holders, clock };

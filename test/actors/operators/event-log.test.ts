@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { unsupervisedInbox } from '../../../actors/inbox.ts';
 import { createEventLog, type EventLog } from '../../../actors/operators/event-log.ts';
 import type { EventDelivery, GroveStore } from '../../../src/ports/index.ts';
 import { type NodeStore, openStore } from '../../../src/store/index.ts';
@@ -48,6 +49,7 @@ function openLog(): EventLog {
   };
   return createEventLog({
     store: sometimes,
+    inbox: unsupervisedInbox(),
     clock: {
       setTimeout: (callback, delayMs) => clock.setTimeout(callback, delayMs),
       clearTimeout: (handle) => clock.clearTimeout(handle),

@@ -151,7 +151,8 @@ function hears(
     return { ...closes(memory, duplicate), others: cloned };
   }
   if (our_fingerprint !== input.fingerprint) return closes(memory, protocolError);
-  if (protocol_version < 2) return aborts(memory, { other: 'unsupported_protocol_version' });
+  if (protocol_version < 2)
+    return { ...aborts(memory, { other: 'unsupported_protocol_version' }), others: ['peer.too-old'] };
   const groves = [input.groveId, memory.hello?.grove_id ?? null, grove_id].filter(
     (grove) => grove !== null && grove !== nilGrove,
   );

@@ -169,7 +169,7 @@ describe('secrets of a grove that is founded again', () => {
   const carry = (grove: Grove, known: readonly Signer[]) => {
     const { secrets, toSet } = carrySecrets(
       grove.payload,
-      { groveId: newGroveId, leader_fp: member.fingerprint },
+      { groveId: newGroveId, leader_fp: member.fingerprint, lost: [grove.payload.leader_fp] },
       sealer(known, member),
     );
     const payload: Payload = {

@@ -9,7 +9,6 @@ const standing = (change: Partial<OurStanding> = {}): OurStanding => ({
   fingerprint: ourFp,
   leaderFingerprint: leader.fingerprint,
   groveId,
-  protocolVersion: 2,
   ...change,
 });
 const judge = (hello: Partial<HelloMessage>, ours: Partial<OurStanding> = {}, fingerprint = theirFp) =>
@@ -17,7 +16,7 @@ const judge = (hello: Partial<HelloMessage>, ours: Partial<OurStanding> = {}, fi
 
 describe('judgeHello', () => {
   it('accepts a hello whatever payload it claims', () => {
-    for (const our_seq of [0, 41, 42, 43]) expect(judge({ our_seq })).toEqual({ kind: 'accept', speak: 2 });
+    for (const our_seq of [0, 41, 42, 43]) expect(judge({ our_seq })).toEqual({ kind: 'accept' });
   });
 
   it('gives the same answer to the same hello twice', () => {
@@ -35,12 +34,12 @@ describe('judgeHello', () => {
   });
 
   // g[verify message.protocol-version]
-  it('speaks the smaller version, and aborts below 2', () => {
-    expect(judge({ protocol_version: 9 })).toMatchObject({ speak: 2 });
-    expect(judge({ protocol_version: 2 }, { protocolVersion: 3 })).toMatchObject({ speak: 2 });
-    const reason = { other: 'unsupported_protocol_version' };
-    expect(judge({ protocol_version: 1 })).toEqual({ kind: 'abort', reason });
-    expect(judge({ protocol_version: -1 })).toEqual({ kind: 'abort', reason });
+  it('accepts a later protocol, and refuses one below 2, or a peer without `large`', () => {
+    expect(judge({ protocol_version: 9 })).toEqual({ kind: 'accept' });
+    const tooOld = { kind: 'too-old', reason: { other: 'unsupported_protocol_version' } };
+    expect(judge({ protocol_version: 1 })).toEqual(tooOld);
+    const { large: _large, ...small } = exampleHello();
+    expect(judgeHello(standing(), theirFp, small, { our_seq: 0 })).toEqual(tooOld);
   });
 
   // g[verify message.grove-mismatch]
@@ -61,9 +60,9 @@ describe('judgeHello', () => {
   // g[verify message.joining-hello]
   it('accepts a peer that joins, and any grove while joining, but for an invite that names one', () => {
     const joining = { grove_id: nilUuid, our_seq: 0, our_payload_hash: '' };
-    expect(judge(joining)).toEqual({ kind: 'accept', speak: 2 });
-    expect(judge(joining, { groveId: null })).toEqual({ kind: 'accept', speak: 2 });
-    expect(judge({ grove_id: otherGroveId }, { groveId: null })).toEqual({ kind: 'accept', speak: 2 });
+    expect(judge(joining)).toEqual({ kind: 'accept' });
+    expect(judge(joining, { groveId: null })).toEqual({ kind: 'accept' });
+    expect(judge({ grove_id: otherGroveId }, { groveId: null })).toEqual({ kind: 'accept' });
     expect(judge({ grove_id: otherGroveId }, { groveId })).toMatchObject({ reason: 'grove_mismatch' });
   });
 });

@@ -1,6 +1,6 @@
 /** Feeds the live timeline from the `machines` channel, and the contexts of the watched actors. */
 import { signal } from '@preact/signals';
-import type { ActorContext, FeedFrame, Past } from '../../contract.ts';
+import type { ActorContext, FeedFrame } from '../../contract.ts';
 import { onFrame, subscribe } from './feed.ts';
 import { Timeline } from './timeline.ts';
 
@@ -26,7 +26,7 @@ function takeFrame(frame: FeedFrame): void {
     liveTimeline.retireActors();
     contexts.value = new Map();
   }
-  if (frame.type === 'actors') liveTimeline.setActors(frame.actors, frame.past ?? pastOfOlderNode(frame));
+  if (frame.type === 'actors') liveTimeline.setActors(frame.actors, frame.past);
   else if (frame.type === 'records') liveTimeline.add(frame.records, frame.lost, frame.now);
   else if (frame.type === 'contexts') {
     const next = new Map(contexts.value);
@@ -35,12 +35,6 @@ function takeFrame(frame: FeedFrame): void {
     while (next.size > contextsMax) next.delete(next.keys().next().value ?? '');
     contexts.value = next;
   }
-}
-
-/** An older node sends only the first second of its last publish, and does not name the actors that have ended. */
-function pastOfOlderNode({ last_publish = [], now }: FeedFrame & { type: 'actors' }): Past {
-  const gap = { kind: 'gap', at: now } as const;
-  return { records: last_publish.length === 0 ? [] : [...last_publish, gap], actors: [] };
 }
 
 const contextsMax = 16;

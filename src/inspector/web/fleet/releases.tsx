@@ -26,10 +26,7 @@ export function AppReleases({ app }: { readonly app: FleetApp }) {
       release,
       who: `${words} on ${release.members_count.toLocaleString('en')} of ${app.members_count.toLocaleString('en')}`,
     }));
-  // A leader before 0.8.0 counts the members of a release, and does not name them.
-  const running =
-    app.releases?.map((release) => ({ release, who: releaseMembers(release) })) ??
-    counted(app.definitions, 'running');
+  const running = (app.releases ?? []).map((release) => ({ release, who: releaseMembers(release) }));
   const rows = [
     ...running.map((row) => ({ ...row, tone: '' })),
     ...counted(app.waiting_definitions, 'waiting').map((row) => ({ ...row, tone: 'chip busy' })),

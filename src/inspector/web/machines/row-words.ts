@@ -35,8 +35,7 @@ export function causeOf({ event, transitions }: StepTaken): string {
 }
 
 function eventWords({ type, error_class, reason, refusal }: ShownEvent, sender: string): string {
-  // An older node does not send the class.
-  if (type.startsWith('xstate.error.')) return `${sender} failed (${error_class ?? 'error'}): see the log`;
+  if (type.startsWith('xstate.error.')) return `${sender} failed (${error_class}): see the log`;
   const why = type === 'abort' || /\.(?:refused|rejected)$/.test(type) ? codeOf(reason ?? refusal) : null;
   return why === null ? type : `${type} (${why})`;
 }

@@ -1,0 +1,10 @@
+/** The summary of a store's apps, without what only a running node knows. */
+import { reportedApps } from '../../actors/apps/app-summary.ts';
+import { HealthRecords } from '../../actors/apps/health-records.ts';
+import type { GroveStore } from '../../src/ports/index.ts';
+
+export function storedApps(store: GroveStore) {
+  const live = { seq: 0, refusedFiles: [], checks: new HealthRecords(), nowMs: 0 };
+  const { list: _list, ...summary } = reportedApps(store, { ...live, takenBetween: () => [], seal: () => null });
+  return summary;
+}
