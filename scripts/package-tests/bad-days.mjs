@@ -88,12 +88,7 @@ async function tryDowngrade(leader, deb) {
   await leader.run(`seedling-ctl keys authorise ${'ab'.repeat(32)} ci`);
   const changes = ['revoke off', 'keys revoke ci', `token withdraw ${id}`, 'recovery-key create grove.key'];
 
-  await publish(
-    leader,
-    carryPackage([leader], '/root', deb),
-    'new',
-    '--on leader --wait --timeout 5m',
-  );
+  await publish(leader, carryPackage([leader], '/root', deb), 'new', '--on leader --wait --timeout 5m');
   say('the recipe for upgrades succeeds on a machine that needs no upgrade');
   const broken = await upgrade(1, { 'usr/bin/seedlingd': 'export SEEDLING_LISTEN=127.0.0.1:7891' });
   await until(

@@ -214,11 +214,7 @@ async function tryPowerCutInPrepare(pair) {
   });
   member.write('/srv/packages/Packages', index.toString());
 
-  await assign(
-    pair,
-    'slow',
-    `app: slow\nuser: root\n${prepare}confirm: {command: [slow]}\n`,
-  );
+  await assign(pair, 'slow', `app: slow\nuser: root\n${prepare}confirm: {command: [slow]}\n`);
   for (const name of scripts) {
     await member.shows('ls /srv', new RegExp(`in-${name}`));
     await member.cutPower();

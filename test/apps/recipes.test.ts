@@ -41,7 +41,9 @@ describe('the recipes', () => {
 
   it('install no package with a script', () => {
     const apps = [...names, '../example-repository/apps/nginx.yaml', '../tutorial.md'];
-    expect(apps.filter((name) => /apt(?:-get)? install/.test(JSON.stringify(recipe(name).definition)))).toEqual([]);
+    expect(
+      apps.filter((name) => /apt(?:-get)? install/.test(JSON.stringify(recipe(name).definition))),
+    ).toEqual([]);
   });
 
   it.each([

@@ -191,7 +191,9 @@ it('waiting ends with exit code 4 and names the reachable members that do not fo
 // i[verify ctl.wait]
 it('waiting ends with exit code 0 as soon as every reachable member follows, and says so once', async () => {
   const { exitCode, stdout, stderr } = await run('set greeting hei --wait', { onStderr: settle });
-  expect([exitCode, `${stdout}${stderr}`.match(/is confirmed by the reachable members/g)?.length]).toEqual([0, 1]);
+  expect([exitCode, `${stdout}${stderr}`.match(/is confirmed by the reachable members/g)?.length]).toEqual([
+    0, 1,
+  ]);
 });
 
 // i[verify ctl.wait]

@@ -281,10 +281,17 @@ it.each([
 });
 
 // i[verify ctl.words]
-it.each(['invite clinic-7', 'version', 'members', 'members office', 'keys list', 'grove status', 'apps list', 'apps fleet', 'set motd hi --dry-run'])(
-  '%s says the same in a pipe and on a terminal',
-  async (line) => {
-    const words = (text: string) => text.split(/\s+/).filter(Boolean).toSorted();
-    expect(words((await piped(line)).text)).toEqual(words(await onTerminal(line)));
-  },
-);
+it.each([
+  'invite clinic-7',
+  'version',
+  'members',
+  'members office',
+  'keys list',
+  'grove status',
+  'apps list',
+  'apps fleet',
+  'set motd hi --dry-run',
+])('%s says the same in a pipe and on a terminal', async (line) => {
+  const words = (text: string) => text.split(/\s+/).filter(Boolean).toSorted();
+  expect(words((await piped(line)).text)).toEqual(words(await onTerminal(line)));
+});

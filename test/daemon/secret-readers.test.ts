@@ -79,9 +79,7 @@ it('the command that a takeover prints drops the former leader from the readers'
   const { seq } = await leader.json('grove', 'standby', 'add', 'clinic-1');
   await expect.poll(() => next.control.status()).toMatchObject({ current_seq: seq });
   const printed =
-    /seedling-ctl (set .*)\n/.exec(
-      await next.run('grove', 'take-over', '--accept=leader-heard'),
-    )?.[1] ?? '';
+    /seedling-ctl (set .*)\n/.exec(await next.run('grove', 'take-over', '--accept=leader-heard'))?.[1] ?? '';
   const file = join(temporaryDirectory(), 'token');
   writeFileSync(file, 'two');
   const words = printed.split(' ').map((word) => (word === 'FILE' ? file : word));
@@ -107,9 +105,7 @@ it('found-again advises a new value for each secret that the lost leader could r
   const secrets = async () => JSON.stringify(await next.json('grove', 'params'));
   await expect.poll(secrets).toContain(next.fingerprint);
   const printed = await next.run('grove', 'found-again', '--accept=leader-heard');
-  expect(printed).toMatch(
-    /the lost leader could read .*\n {2}seedling-ctl set db-token --kind password/,
-  );
+  expect(printed).toMatch(/the lost leader could read .*\n {2}seedling-ctl set db-token --kind password/);
   expect(printed).not.toContain('set greeting');
 });
 

@@ -42,17 +42,17 @@ it("the script for upgrades takes only Grove's package for this architecture", (
 });
 
 it('the script for upgrades puts the data back, and neither copies nor erases a block store', () => {
-    const { cwd, write, run } = makePlace();
-    const text = readFileSync(script, 'utf8').replaceAll('\\\n', '');
-    const runLine = (line: RegExp) => run(line.exec(text)?.[0].replaceAll('/var/lib', cwd) ?? 'false');
-    const blocks = ['seedling-helper/users/root/copies/till/a', 'seedling/copies/till/a', 'seedling/files/a'];
-    const data = ['seedling-helper/users/root/journal/copies', 'seedling/grove.db', 'seedling/journal/files'];
-    for (const path of [...blocks, ...data]) write(path, 'earlier');
-    runLine(/tar -cf data.part.*/);
-    runLine(/mv data.part.*/);
-    for (const path of [...blocks, ...data, 'seedling/grove.db-wal']) write(path, 'later');
-    runLine(/find \/var\/lib\/seedling.*/);
-    runLine(/tar -xf data.tar.*/);
-    const having = (word: string) => run(`grep -rl ${word} seedling*`).split('\n').sort();
-    expect([having('earlier'), having('later')]).toEqual([data, blocks]);
+  const { cwd, write, run } = makePlace();
+  const text = readFileSync(script, 'utf8').replaceAll('\\\n', '');
+  const runLine = (line: RegExp) => run(line.exec(text)?.[0].replaceAll('/var/lib', cwd) ?? 'false');
+  const blocks = ['seedling-helper/users/root/copies/till/a', 'seedling/copies/till/a', 'seedling/files/a'];
+  const data = ['seedling-helper/users/root/journal/copies', 'seedling/grove.db', 'seedling/journal/files'];
+  for (const path of [...blocks, ...data]) write(path, 'earlier');
+  runLine(/tar -cf data.part.*/);
+  runLine(/mv data.part.*/);
+  for (const path of [...blocks, ...data, 'seedling/grove.db-wal']) write(path, 'later');
+  runLine(/find \/var\/lib\/seedling.*/);
+  runLine(/tar -xf data.tar.*/);
+  const having = (word: string) => run(`grep -rl ${word} seedling*`).split('\n').sort();
+  expect([having('earlier'), having('later')]).toEqual([data, blocks]);
 });

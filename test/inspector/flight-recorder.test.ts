@@ -11,12 +11,7 @@ import {
   type Inspectable,
   type InspectionObserver,
 } from '../../src/inspector/feed/flight-recorder.ts';
-import {
-  failuresKept,
-  pastBytesMax,
-  recordBytesMax,
-  recordsKept,
-} from '../../src/inspector/limits.ts';
+import { failuresKept, pastBytesMax, recordBytesMax, recordsKept } from '../../src/inspector/limits.ts';
 
 const child = setup({ types: { events: {} as { type: 'ask' } } }).createMachine({
   id: 'child',

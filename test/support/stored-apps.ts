@@ -5,6 +5,10 @@ import type { GroveStore } from '../../src/ports/index.ts';
 
 export function storedApps(store: GroveStore) {
   const live = { seq: 0, refusedFiles: [], checks: new HealthRecords(), nowMs: 0 };
-  const { list: _list, ...summary } = reportedApps(store, { ...live, takenBetween: () => [], seal: () => null });
+  const { list: _list, ...summary } = reportedApps(store, {
+    ...live,
+    takenBetween: () => [],
+    seal: () => null,
+  });
   return summary;
 }

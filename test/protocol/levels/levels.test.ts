@@ -308,7 +308,11 @@ describe('a secret of a group', () => {
       edit({ secrets: [secret('key'), secret('key', 'north'), secret('key', other.fingerprint)] }),
       ['grove', 'north', 'own'],
     );
-    const next = { groveId: '0a0a0a0a-0000-4000-8000-000000000001', leader_fp: member.fingerprint, lost: [grove.payload.leader_fp] };
+    const next = {
+      groveId: '0a0a0a0a-0000-4000-8000-000000000001',
+      leader_fp: member.fingerprint,
+      lost: [grove.payload.leader_fp],
+    };
     const { values, toSet } = carryValues(grove.payload, next, grove.sealer(member));
     grove.payload = { ...grove.payload, grove_id: next.groveId, leader_fp: next.leader_fp, values };
     expect(valuesIn(grove, 'key', [member, other])).toEqual(['north', isAwaited]);
