@@ -1,12 +1,12 @@
 /** Commands that name our variables where no shell reads them. */
 import { describe, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
-import { unreadVariables } from '../support/unread-variables.ts';
+import { unreadWords } from '../../src/apps/unread-variables.ts';
 
 function warnings(...command: readonly string[]): readonly string[] {
-  return unreadVariables(
-    appDefinitionSchema.parse({ app: 'web', params: [{ name: 'port' }], on_change: command }),
-  );
+  const definition = appDefinitionSchema.parse({ app: 'web', params: [{ name: 'port' }], on_change: command });
+  const words = unreadWords(definition, command);
+  return words === null ? [] : [words];
 }
 
 describe('a command that names a variable', () => {
@@ -21,7 +21,7 @@ describe('a command that names a variable', () => {
   // i[verify app.unread-variable]
   it('names a home directory in vain, and is warned of too', () => {
     expect(warnings('/bin/cp', '~/motd', '/etc/motd')).toEqual([
-      'on_change: no shell reads this command, so ~/motd stays as it is written. Write the whole path',
+      'no shell reads this command, so ~/motd stays as it is written. Write the whole path',
     ]);
   });
 

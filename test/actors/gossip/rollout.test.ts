@@ -1,6 +1,7 @@
 /** What the leader and its members report about the progress of the newest version. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appOf, create, map } from '../apps/app-fixture.ts';
+import { HandMadePeer } from '../hand-made-peer.ts';
 import { adviceOf, problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;
@@ -58,6 +59,36 @@ it('a member whose own app fails does not begin with "Up to date"', async () => 
     ],
   });
 });
+
+// g[verify report.too-old]
+it.each(['the leader', 'another member'])(
+  'the leader names a member that %s refuses as too old, until that member is upgraded',
+  async (refuser) => {
+    const directory = grove.directory();
+    const nodes = await grove.formed(3, (number) => (number === 3 ? { directory } : {}));
+    const [leader, hub, site] = nodes as [TestNode, TestNode, TestNode];
+    await site.stop();
+    await leader.set('greeting', 'kia ora');
+    grove.advance(120_000);
+    const old = new HandMadePeer(grove, 3);
+    const shown = () => rollout(leader).members.find(({ label }) => label === 'node-3');
+    const dial = () => {
+      old.dial(refuser === 'the leader' ? leader : hub);
+      old.hello(leader, { large: false });
+      grove.advance(120_000);
+    };
+    dial();
+    const text = 'refused since 12:02, because its program is too old';
+    expect(shown()).toMatchObject({ state: 'off', text, lost_after: null, next: expect.stringContaining('upgrade') });
+    dial();
+    expect(texts(leader)).toContain(`node-3: ${text}.`);
+
+    old.transport.close();
+    grove.node(3, { directory });
+    grove.advance(60_000);
+    expect(shown()).toMatchObject({ state: 'up-to-date' });
+  },
+);
 
 // g[verify report.removed]
 it('the status of a removed member begins with the removal, not with “Up to date”', async () => {

@@ -22,6 +22,7 @@ import {
   shop,
   startAgain,
   status,
+  step,
   testers,
   tryRelease,
   two,
@@ -208,6 +209,24 @@ describe('the evidence for a change', () => {
     grove.advance(10_000);
     expect(other.param('motto')).toBe('new');
   });
+});
+
+// g[verify trial.choice]
+it('chooses reachable members whose apps follow a changed param, and the leader last', async () => {
+  await install(shop(), [leader, one, two]);
+  await install(shop({ follow: { release: 'motto' } }), [other]);
+  const choose = async (try_on: number) => {
+    expect(await apply({ set: [release(`1.6.${leader.seq}`)], ...job, try_on })).toMatchObject({ ok: true });
+    const chosen = await testers();
+    await step('abort', (await status()).id);
+    grove.advance(20_000);
+    return chosen;
+  };
+  expect(await choose(2)).toEqual(['node-2', 'node-3']);
+  expect(await choose(3)).toEqual(['node-1', 'node-2', 'node-3']);
+  await one.stop();
+  grove.advance(5_000);
+  expect(await choose(1)).toEqual(['node-3']);
 });
 
 // g[verify trial.choice] g[verify trial.evidence]

@@ -9,6 +9,7 @@ import { StoreError } from '../../../src/store/index.ts';
 import { create, paramOf } from '../apps/app-fixture.ts';
 import { rollout, type TestNode, until } from '../test-grove.ts';
 import {
+  actor,
   bakeMs,
   formGrove,
   grove,
@@ -23,7 +24,9 @@ import {
   reported,
   seen,
   setLeaderDiskFull,
+  settings,
   shop,
+  testers,
   startAgain,
   started,
   status,
@@ -327,6 +330,13 @@ describe('a secret for some readers', () => {
     grove.advance(bakeMs + 20_000);
     expect(await status()).toMatchObject({ state: 'promoted', verdict: 'passed' });
     expect((await status()).failing_otherwise?.toSorted()).toEqual(['node-3', 'node-4']);
+  });
+
+  // g[verify levels.unread-secret]
+  it('gets trial members only from the readers of its old or new value', async () => {
+    const secret = { name: 'key', kind: 'password' as const, value: 'the key that is tried' };
+    expect(await settings().set({ ...secret, try_on: 3 }, actor)).toMatchObject({ ok: true });
+    expect(await testers()).toEqual(['node-2']);
   });
 
   it('fails its trial on a member that it takes the secret from', async () => {

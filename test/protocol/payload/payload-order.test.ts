@@ -2,7 +2,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatLine, isLater, type LineStep, parseLine, type Version } from '../../../src/protocol/index.ts';
-import { compareVersions } from '../../support/compare-versions.ts';
 import { fingerprints } from '../fixtures.ts';
 
 const [one = '', two = '', three = ''] = fingerprints;
@@ -30,14 +29,12 @@ const version = fc
 
 describe('the order of payloads', () => {
   // g[verify terms.order]
-  it('is a total order: any two payloads compare in one way, and any three without a cycle', () => {
+  it('is an order: of two payloads one is later, unless terms and number are equal, and three make no cycle', () => {
     fc.assert(
       fc.property(version, version, version, (a, b, c) => {
-        expect(Math.sign(compareVersions(a, b))).toBe(-Math.sign(compareVersions(b, a)) + 0);
-        expect(compareVersions(a, b) === 0).toBe(a.line === b.line && a.seq === b.seq && a.hash === b.hash);
-        if (compareVersions(a, b) >= 0 && compareVersions(b, c) >= 0)
-          expect(compareVersions(a, c)).toBeGreaterThanOrEqual(0);
-        if (isLater(a, b)) expect(compareVersions(a, b)).toBeGreaterThan(0);
+        const isFork = a.line === b.line && a.seq === b.seq;
+        expect([isLater(a, b), isLater(b, a)].filter(Boolean)).toHaveLength(isFork ? 0 : 1);
+        if (!isLater(b, a) && !isLater(c, b)) expect(isLater(c, a)).toBe(false);
       }),
     );
   });
@@ -60,14 +57,8 @@ describe('the order of payloads', () => {
       held(`0.${one}/1`, 1),
       held(`1.${three}/1`, 1),
     ];
-    const sorted = [...ascending].reverse().sort(compareVersions);
+    const sorted = [...ascending].reverse().sort((a, b) => (isLater(a, b) ? 1 : -1));
     expect(sorted).toEqual(ascending);
-  });
-
-  it('keeps the smaller hash of two payloads under one number', () => {
-    const pair = { smaller: { seq: 4, hash: one }, larger: { seq: 4, hash: two } };
-    expect(compareVersions(pair.smaller, pair.larger)).toBeGreaterThan(0);
-    expect(isLater(pair.smaller, pair.larger)).toBe(false);
   });
 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { detailFields, detailsOf, type ListedApp, listedAppsOf } from '../../../src/protocol/index.ts';
-import { appFields } from '../../support/app-fields.ts';
+import { appFields } from './app-fields.ts';
 
 const roomBytes = 1_400;
 const well = (app: string): ListedApp => ({

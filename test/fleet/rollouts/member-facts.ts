@@ -1,12 +1,13 @@
+/** Calls `judgeMember` and `lossesOf` with the few facts that a test of states needs. */
 import type {
   MemberEvidence,
   MemberState,
   PublishedVersion,
   Said,
-} from '../../src/fleet/rollouts/member-standing.ts';
-import { judgeMember } from '../../src/fleet/rollouts/member-standing.ts';
-import type { HeardReport } from '../../src/protocol/reports/member-losses.ts';
-import { lossesOf } from '../../src/protocol/reports/member-losses.ts';
+} from '../../../src/fleet/rollouts/member-standing.ts';
+import { judgeMember } from '../../../src/fleet/rollouts/member-standing.ts';
+import type { HeardReport } from '../../../src/protocol/reports/member-losses.ts';
+import { lossesOf } from '../../../src/protocol/reports/member-losses.ts';
 
 export interface MemberFacts {
   readonly report: Omit<Said, 'hash'> | null;

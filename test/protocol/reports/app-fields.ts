@@ -1,4 +1,5 @@
-import { type DetailFields, detailFields, type OwnApps } from '../../src/protocol/index.ts';
+/** Calls `detailFields` with a list of apps alone. */
+import { type DetailFields, detailFields, type OwnApps } from '../../../src/protocol/index.ts';
 
 /** The room that the fields of an empty, cut list need. */
 export const appFieldsBytesMin = ',"runs":"","runs_cut":9999'.length;
