@@ -193,18 +193,6 @@ export function definitionToJson(definition: AppDefinition): { readonly [key: st
   return { app: definition.name, ...withoutUndefined(fields) };
 }
 
-// i[impl app.older-nodes]
-/** For `/apps/create`: without the fields that hold their default and that the first version refuses. */
-export function definitionToRequest(definition: AppDefinition): { readonly [key: string]: Json } {
-  const { follow = {}, on_drift = 'repair' } = definition;
-  const isDefault = (field: string) =>
-    (field === 'follow' && Object.keys(follow).length === 0) ||
-    (field === 'on_drift' && on_drift === 'repair');
-  return Object.fromEntries(
-    Object.entries(definitionToJson(definition)).filter(([field]) => !isDefault(field)),
-  );
-}
-
 type Report = (path: (string | number)[], message: string) => void;
 
 function checkTogether(definition: AppDefinition, context: z.RefinementCtx): void {

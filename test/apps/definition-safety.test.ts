@@ -1,6 +1,6 @@
 /** The fields of a definition that make a change safe. */
 import { expect, it } from 'vitest';
-import { appDefinitionSchema, definitionToJson, definitionToRequest } from '../../src/apps/index.ts';
+import { appDefinitionSchema, definitionToJson } from '../../src/apps/index.ts';
 import { boundValueProblem } from '../../src/apps/rules/index.ts';
 
 const parse = (fields: object) => appDefinitionSchema.safeParse({ app: 'web', ...fields });
@@ -69,15 +69,5 @@ it('a pattern judges the whole value of the grove', () => {
     false,
     false,
     false,
-  ]);
-});
-
-// i[verify app.older-nodes]
-it('asks a node for no field that the definition does not use', () => {
-  const first = ['app', 'params', 'install', 'on_change', 'render', 'signal', 'restart'];
-  expect(Object.keys(definitionToRequest(definitionOf({})))).toEqual(first);
-  expect(Object.keys(definitionToRequest(definitionOf({ on_drift: 'report' })))).toEqual([
-    ...first,
-    'on_drift',
   ]);
 });

@@ -4,7 +4,11 @@ import { appDefinitionSchema } from '../../src/apps/index.ts';
 import { unreadWords } from '../../src/apps/unread-variables.ts';
 
 function warnings(...command: readonly string[]): readonly string[] {
-  const definition = appDefinitionSchema.parse({ app: 'web', params: [{ name: 'port' }], on_change: command });
+  const definition = appDefinitionSchema.parse({
+    app: 'web',
+    params: [{ name: 'port' }],
+    on_change: command,
+  });
   const words = unreadWords(definition, command);
   return words === null ? [] : [words];
 }

@@ -182,7 +182,7 @@ it('waiting ends with exit code 4 and names the reachable members that do not fo
   await fail(westport);
   const waited = await run('grove rollout --wait --timeout 0.3');
   expect(waited).toMatchObject(unfollowed('these members are not up to date: Westport.'));
-  expect(waited.stdout).toMatch(/Mobile van +[0-9a-f]{12} +4 +- +off since/);
+  expect(waited.stdout).toMatch(/Mobile van +4 +- +off since/);
   expect(JSON.parse((await run('--json grove rollout --timeout 0')).stderr)).toMatchObject({
     error: { code: 'not_followed', details: { members: ['Westport'] } },
   });

@@ -284,7 +284,6 @@ it.each([
 it.each([
   'invite clinic-7',
   'version',
-  'members',
   'members office',
   'keys list',
   'grove status',

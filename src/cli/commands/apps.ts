@@ -199,14 +199,12 @@ async function fromFile(
   if (param.length + secretParam.length + require.length > 0 || (onChange ?? install) !== undefined)
     throw usageError('give --from, or the app in options, not both');
   const source = inputName(path);
-  const { definitionToRequest, parseDefinitionFile, templateFileDoubts } = await import(
-    '../../apps/index.ts'
-  );
+  const { definitionToJson, parseDefinitionFile, templateFileDoubts } = await import('../../apps/index.ts');
   const parsed = parseDefinitionFile(await readInput(io, path));
   if (!parsed.ok) throw usageError(describeProblems(parsed.problems, source));
   const { definition } = parsed;
   return {
-    wanted: definitionToRequest(name === undefined ? definition : { ...definition, name }),
+    wanted: definitionToJson(name === undefined ? definition : { ...definition, name }),
     doubts: [
       ...parsed.warnings.map((doubt) => describeProblems([doubt], source)),
       ...templateFileDoubts(definition),

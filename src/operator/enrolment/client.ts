@@ -138,7 +138,7 @@ const leaderMayHaveChanged =
   'A token ends when another member takes over: if that has happened, run `seedling-ctl token create` on the new leader';
 
 const noOffer =
-  'the leader has no valid token (see `seedling-ctl token list` there), is not linked with that member, or one of the two runs an earlier program';
+  'the leader has no valid token (see `seedling-ctl token list` there), or is not linked with that member';
 
 function notPassedOn(address: string, why: string): OperatorError {
   return new OperatorError('lost', `the member at ${address} does not pass the request on: ${why}`);

@@ -83,7 +83,7 @@ it('a new leader lists the apps of an offline site', async () => {
   expect((await siteAsSeenBy(hub))?.apps.map(({ app }) => app)).toEqual(apps);
 });
 
-// g[verify message.chunk] g[verify report.mixed]
+// g[verify message.chunk] g[verify report.brief]
 it('later reports repeat no list, and a failure sends only the states', async () => {
   const send = vi.spyOn(MemoryLink.prototype, 'send');
   const sent = () => send.mock.calls.map(([line]) => Buffer.from(line).toString()).join('\n');

@@ -79,11 +79,16 @@ it.each(['the leader', 'another member'])(
     };
     dial();
     const text = 'refused since 12:02, because its program is too old';
-    expect(shown()).toMatchObject({ state: 'off', text, lost_after: null, next: expect.stringContaining('upgrade') });
+    expect(shown()).toMatchObject({
+      state: 'off',
+      text,
+      lost_after: null,
+      next: expect.stringContaining('upgrade'),
+    });
     dial();
     expect(texts(leader)).toContain(`node-3: ${text}.`);
 
-    old.transport.close();
+    grove.network.detach(old.transport);
     grove.node(3, { directory });
     grove.advance(60_000);
     expect(shown()).toMatchObject({ state: 'up-to-date' });

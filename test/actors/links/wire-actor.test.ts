@@ -41,6 +41,7 @@ function emptyParts() {
   const clock = { now: () => noon, setTimeout, clearTimeout, monotonicMs: () => 0 };
   return {
     links: createLinkTable(),
+    fileLinks: { add: () => {}, remove: () => {} },
     enrolments: new WiredEnrolmentLines(() => null),
     ports: { clock, signer },
   };
@@ -99,7 +100,7 @@ async function startWire() {
 describe('a wire', () => {
   it('turns events into lines', async () => {
     const { first, say, lines } = await startWire();
-    expect(parseMessage(text(first))).toEqual({ ok: true, value: exampleHello() });
+    expect(parseMessage(text(first))).toEqual({ ok: true, value: { ...exampleHello(), files: true } });
     say({ type: 'abort', reason: { other: 'created_in_future' } });
     expect(await lines.next()).toBe('{"type":"abort","reason":{"other":"created_in_future"}}');
     say({ type: 'peers', entries: [] });
@@ -107,9 +108,12 @@ describe('a wire', () => {
   });
 
   it('sends a repeated hello without encoding it again', async () => {
-    const { first, say, lines, work } = await startWire();
+    const { say, lines, work } = await startWire();
+    // Only the first hello offers files.
+    work.encodeMessage.mockClear();
     say(exampleHello());
-    expect(await lines.next()).toBe(first);
+    say(exampleHello());
+    expect(await lines.next()).toBe(await lines.next());
     expect(work.encodeMessage).toHaveBeenCalledOnce();
   });
 
@@ -117,7 +121,7 @@ describe('a wire', () => {
     const { theirs, first, events } = await startWire();
     theirs.send(text(first));
     theirs.send(text('{"type":"abort","reason":"seq_regression"}'));
-    expect(await events.next()).toEqual({ ...exampleHello(), at });
+    expect(await events.next()).toEqual({ ...exampleHello(), files: true, at });
     expect(await events.next()).toEqual({ type: 'abort', reason: 'seq_regression' });
   });
 

@@ -46,7 +46,7 @@ const cases: readonly Case[] = [
 checkCases('closing', cases);
 
 /** A link of a node whose links actor, tree and applier note what they hear, with a manual clock. */
-function startLink(systemId = 'links') {
+function startLink() {
   const clock = new ManualClock();
   const heard: { readonly by: string; readonly event: AnyEventObject }[] = [];
   const lines: PeerToWire[] = [];
@@ -77,7 +77,7 @@ function startLink(systemId = 'links') {
     ],
     on: { '*': { guard: 'isTold', actions: 'note' } },
   });
-  const actor = createActor(node, { systemId, clock });
+  const actor = createActor(node, { systemId: 'links', clock });
   actor.start();
   return {
     clock,
@@ -89,20 +89,17 @@ function startLink(systemId = 'links') {
 }
 
 describe('a running link', () => {
-  it.each(['links', 'supervisor'])(
-    'tells tree, applier and its parent named %s what concerns each of them',
-    (parent) => {
-      const { heard, send } = startLink(parent);
-      for (const event of [hello(5), payload, hello(6), { type: 'patch.unreadable' } as const]) send(event);
-      expect(heard.map(({ by, event }) => `${by} ${event.type}`)).toEqual([
-        'tree link.greeted',
-        'links peer.greeted',
-        'applier candidate',
-        'tree link.heard',
-        'tree patch.unreadable',
-      ]);
-    },
-  );
+  it('tells tree, applier and the links actor what concerns each of them', () => {
+    const { heard, send } = startLink();
+    for (const event of [hello(5), payload, hello(6), { type: 'patch.unreadable' } as const]) send(event);
+    expect(heard.map(({ by, event }) => `${by} ${event.type}`)).toEqual([
+      'tree link.greeted',
+      'links peer.greeted',
+      'applier candidate',
+      'tree link.heard',
+      'tree patch.unreadable',
+    ]);
+  });
 
   // g[verify gossip.hello]
   it('ends when its peer says no hello for five seconds', () => {

@@ -78,7 +78,7 @@ describe('at the default capacity', () => {
 
     const warned = copyOf(grove);
     const set = warned.payload.params
-      .filter(({ name }) => name === 'app-upgrade-grove')
+      .filter(({ name }) => name === 'app-backup')
       .map((app) => ({ ...app, value: `# next\n${app.value}` }));
     const changes: Change[] = [
       { kind: 'standby', add: true, fp: member.fingerprint, recoveryKey: late.publicKey },
