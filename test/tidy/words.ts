@@ -35,7 +35,7 @@ const bannedInManual: typeof banned = [
 
 /** Remarks on older releases stand in one page. */
 const releaseNumber = /(?<![.\d])0\.[1-9]\d*\.\d+(?![.\d])/g;
-const pagesOnReleases = /^docs\/(?:upgrading)\.md$/;
+const pagesOnReleases = /^docs\/(?:reference\/)?upgrading\.md$/;
 
 /** Retired in what the programs print. These also count inside backticks, where commands stand. */
 const bannedInCode: typeof banned = [

@@ -1,9 +1,9 @@
 /** Whole nodes whose app has undone a change, and then gets other values. */
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { reportedApps } from '../../../actors/apps/app-summary.ts';
 import type { AppAsk, AppDefinition } from '../../../src/apps/rules/index.ts';
 import type { SimulatedHooks } from '../../../src/simulation/world/simulated-hooks.ts';
+import { storedApps } from '../../support/stored-apps.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, paramOf } from './app-fixture.ts';
 
@@ -68,7 +68,7 @@ async function restart(): Promise<void> {
 }
 
 const runs = () => (served.at(-1) === member.hooks.files.text(target) ? served.at(-1) : 'an unread file');
-const blamed = () => reportedApps(member.store).troubles.flatMap(({ params = [] }) => params);
+const blamed = () => storedApps(member.store).troubles.flatMap(({ params = [] }) => params);
 
 beforeEach(async () => {
   grove = new TestGrove();
@@ -105,7 +105,7 @@ it('lets a later value mend a release', async () => {
 it('keeps a later value beside an undone one, and blames only that one', async () => {
   await set({ api: 'bad' });
   await set({ door: 'new' });
-  expect([runs(), blamed(), reportedApps(member.store).failingFollows]).toEqual([
+  expect([runs(), blamed(), storedApps(member.store).failingFollows]).toEqual([
     'one v1 new',
     ['api'],
     ['api'],
