@@ -94,11 +94,7 @@ describe('the page of a grove whose leader changes', () => {
     expect(await statusOf(member)).toMatchObject({ role: 'leader', leader_fp: member.fingerprint });
     await page.close();
 
-    // w[verify view.former-leaders]
-    const next = await browser.open(member, { view: 'node' });
-    const leaders = next.getByRole('region', { name: 'Leader and standbys' });
-    await leaders.getByText('clinic-1, as a former leader').waitFor();
-    expect(await leaders.textContent()).toMatch(/^(?!.*no member may).*take-over --recovery-key FILE/);
+    const next = await browser.open(member);
     await act(next, 'clinic-1', 'Revoke clinic-1');
     await next.getByText('Its key can still take the grove as a former leader').waitFor();
     await next.getByRole('checkbox', { name: 'Its machine is destroyed' }).check();

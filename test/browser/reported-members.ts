@@ -72,6 +72,7 @@ export async function growLargeGrove(place: Place, count: number): Promise<Large
         protocol_version: 2,
         nonce: 77,
         reports: true,
+        large: true,
       }),
     );
     const reportOf = reportsAt(status);

@@ -8,6 +8,7 @@ import { watchStates } from '../../src/simulation/report/state-watch.ts';
 import { plotSvg } from '../../src/simulation/report/svg.ts';
 import { growthText, runText } from '../../src/simulation/report/text.ts';
 import { traceLine } from '../../src/simulation/report/trace-file.ts';
+import { SpreadBook, spreadTimes } from '../../src/simulation/world/spread.ts';
 
 const played: Played = play({
   seed: 5,
@@ -26,6 +27,13 @@ afterAll(() => played.world.close());
 const result: RunResult = resultOf(played, { scenario: null, wallMs: 1_234, rssBytes: 2 ** 20 });
 
 describe('the result of a run', () => {
+  it('does not count a node that was down at a publish, and caught up later', () => {
+    const book = new SpreadBook(3);
+    book.published(2, { asked: 0, stored: 1 }, new Set([0, 1]));
+    for (const node of [0, 1, 2]) book.applied(2, node, 10 * node + 1);
+    expect(book.all.map(spreadTimes)).toMatchObject([{ reached: 2, expected: 2, all_ms: 10 }]);
+  });
+
   it('counts the publishes of the plan alone, and what each node had when', () => {
     expect([result.settling.length, result.publishes.length, result.reached_all]).toEqual([1, 2, true]);
     for (const { reached, expected, half_ms, p99_ms, all_ms, hops_max } of result.publishes) {
