@@ -4,6 +4,7 @@ import { accepts } from '../protocol/index.ts';
 import type { PublishedAnswer } from './answer-types.ts';
 import { answerWarnings } from './commands/rollout.ts';
 import type { CommandContext } from './context.ts';
+import { CtlError } from './exit.ts';
 import { showWarnings, withoutShown } from './output.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from './publish-options.ts';
 import { askToGoOn, mayAsk } from './read-input.ts';
@@ -25,10 +26,11 @@ export function addGoingBackOptions(command: Command): Command {
 export async function goBack<Answer extends WayBack>(
   context: CommandContext,
   options: GoingBackOptions,
-  send: (publishing: Publishing) => Promise<Answer>,
+  sendOnce: (publishing: Publishing) => Promise<Answer>,
   introduce: (answer: Answer) => void = () => {},
 ): Promise<{ readonly answer: Answer; readonly context: CommandContext }> {
   const { io, output } = context;
+  const send = (publishing: Publishing) => afterFetching(context, () => sendOnce(publishing));
   const publishing = { ...(await publishParams(context, options)), dry_run: options.dryRun };
   // JSON has one result, so it cannot say anything in advance.
   const preview =
@@ -43,6 +45,25 @@ export async function goBack<Answer extends WayBack>(
   const answer = await send({ ...publishing, expect_seq: options.expectSeq ?? preview?.seq });
   if (!asks) introduce(answer);
   return { answer, context: { ...context, output: withoutShown(output, { warnings }) } };
+}
+
+/** The leader waits 20 seconds in each, so they last an hour. */
+const fetchTriesMax = 180;
+
+// i[impl sources.fetched-back]
+async function afterFetching<Answer>(
+  { output }: CommandContext,
+  send: () => Promise<Answer>,
+): Promise<Answer> {
+  for (let tries = 1; ; tries += 1) {
+    try {
+      return await send();
+    } catch (error) {
+      if (!(error instanceof CtlError) || error.details?.is_fetching !== true || tries === fetchTriesMax)
+        throw error;
+      if (tries === 1) output.note('the leader fetches the files of the earlier release from its members');
+    }
+  }
 }
 
 function needsConsent({ findings = [], guards = [], unproven }: WayBack, options: GoingBackOptions): boolean {

@@ -4,6 +4,7 @@ import type { GrovePorts } from '../../actors/index.ts';
 import type { Plan } from '../../src/simulation/plan/index.ts';
 import {
   firstShop,
+  laterValues,
   modelledMachines,
   publishing,
   type Shop,
@@ -19,8 +20,9 @@ const changing = (change: Partial<Shop>) => at(5_000, publishing({ ...first, ...
 function findings(
   played: { seed: number; plan?: Plan },
   plant: (ports: GrovePorts) => void = () => {},
+  scenario = modelledMachines,
 ): string {
-  const { world, violations } = playScenario(modelledMachines, {
+  const { world, violations } = playScenario(scenario, {
     ...played,
     prepare: (made) => {
       made.mistakes = {
@@ -65,7 +67,20 @@ it.each<[MachineMistake, Plan, string]>([
   );
 });
 
-// The test above shows the same with one plan for each mistake.
+// g[verify change.later-values]
+it.each([1, 2, 3])('the scenario of later values finds an undo that drops them, with seed %i', (seed) => {
+  const dropLaterValues = ({ changes }: GrovePorts) => {
+    const { undo } = changes;
+    changes.undo = ({ goodValues, ...request }, handler) =>
+      undo({ ...request, values: goodValues ?? request.values }, handler);
+  };
+  expect(findings({ seed }, undefined, laterValues)).toBe('');
+  expect(findings({ seed }, dropLaterValues, laterValues)).toMatch(
+    /later-value-stays: .* has lost the later value/,
+  );
+});
+
+// The first test shows the same with one plan for each mistake.
 longRun.it.each(Object.entries(machineMistakes))(
   'the seeds of the scenario find it when %s',
   (_mistake, plant) => {

@@ -22,7 +22,7 @@ import {
   templateFileBytesMax,
 } from '../../apps/rules/index.ts';
 import { readTextFile } from '../../files/index.ts';
-import { plainValue, readSignedApp, sourceAdvice, utf8Length } from '../../protocol/index.ts';
+import { plainValue, readSignedApp, type SignedApp, sourceAdvice, utf8Length } from '../../protocol/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { CtlIo } from '../context.ts';
 import { readInput } from '../read-input.ts';
@@ -35,6 +35,8 @@ export class Definitions {
   readonly notes = new Set<string>();
   /** The values that `read` has given. */
   readonly values = new Set<string>();
+  /** By such a value: the key that has signed it as it stands, beside its source. */
+  readonly signers = new Map<string, string>();
   /** False once `read` has met a definition that it cannot read. */
   isComplete = true;
   /** Whether `readAlone` has met a template that can be right only for a local app. */
@@ -122,11 +124,11 @@ export class Definitions {
     }
   }
 
-  async #signedBeside(path: string): Promise<{ text: string; definition: AppDefinition } | null> {
+  async #signedBeside(path: string): Promise<(SignedApp & { definition: AppDefinition }) | null> {
     if (!existsSync(path + signedSuffix)) return null;
     const value = await this.#valueIn(path + signedSuffix);
     const [signed, parsed] = [readSignedApp(value), assignedDefinition(value)];
-    return signed.ok && parsed.ok ? { text: signed.value.text, definition: parsed.definition } : null;
+    return signed.ok && parsed.ok ? { ...signed.value, definition: parsed.definition } : null;
   }
 
   // i[impl check.templates]
@@ -161,6 +163,7 @@ export class Definitions {
     const signed = await this.#signedBeside(path);
     if (signed === null || !isUnchangedSince(signed.text, withPins(app, signed.definition.sources)))
       this.notes.add(`${path} is not signed as it stands: run \`seedling-ctl apps sign\` before \`apply\``);
+    else this.signers.set(plainValue('app', app.text), signed.signer);
     return app.text;
   }
 

@@ -5,14 +5,19 @@
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../apps/index.ts';
 import type { GroveSigners, MemberSigners, Problem } from '../../operator/index.ts';
 import {
+  appOfParam,
   appValues,
   assignedApps,
   detailsOf,
+  groupedBy,
+  meaningOf,
+  paramOfApp,
   problemOf,
   type ReportDetails,
   type ReportedSigners,
   readSignedApp,
   refusalOf,
+  refusesSigner,
   reportedSigners,
   shownSigners,
   signedListProblem,
@@ -28,6 +33,8 @@ interface KnownList {
   readonly source: string;
   /** The signed definition that writes the list. Absent for a list that is only reported. */
   readonly value?: string;
+  /** All fingerprints of a published list. A report has only the first. */
+  readonly keys?: readonly string[];
 }
 
 interface Reporting {
@@ -61,14 +68,64 @@ export function groveSigners(parts: ControlSources): Result<GroveSigners, Refusa
   return { ok: true, value: { newest: shown, members } };
 }
 
-// i[impl signers.compared]
-/** A member that does not report its keys counts unless the newest list is assigned to it, because then its standing tells. */
 export function signersProblems(parts: ControlSources): readonly Problem[] {
   const payload = currentPayload(parts);
   if (payload?.leader_fp !== parts.ownFingerprint) return [];
   const reporting = reportingMembers(parts, payload);
   const newest = newestList(payload, reporting);
-  if (newest === null) return [];
+  return [
+    ...(newest ? differingLists(payload, reporting, newest) : []),
+    ...removedSigners(payload, reporting, newest),
+  ];
+}
+
+// i[impl signers.removed]
+/** A member goes on running an app whose signer has left its list, so nothing else shows that the next new machine will refuse the app. */
+function removedSigners(
+  payload: Payload,
+  reporting: readonly Reporting[],
+  newest: KnownList | null,
+): readonly Problem[] {
+  const lists = groupedBy(reporting, ({ details }) => details?.signers?.digest);
+  const isUntrusted = ({ name, value, signer }: SignedValue) => {
+    const isRemoved = newest?.keys?.includes(signer) === false;
+    if (isRemoved || (newest && refusesSigner(shownSigners(newest.list), signer))) return true;
+    // Lists without a serial number have no newest one. A member that refuses the app says so itself.
+    const runsIt = ({ fingerprint, details }: Reporting) =>
+      assignedApps(payload, fingerprint).get(name) === value &&
+      !details?.troubles.some((one) => paramOfApp(one.app) === name && meaningOf(one).isRefusal);
+    return [...lists.values()].some((members) => {
+      const list = members[0]?.details?.signers;
+      return list?.count && refusesSigner(shownSigners(list), signer) && members.some(runsIt);
+    });
+  };
+  const untrusted = signedValues(payload).filter(isUntrusted);
+  const apps = new Set(untrusted.map(({ name }) => appOfParam(name) ?? name));
+  const signers = new Set(untrusted.map(({ signer }) => signer));
+  return apps.size === 0 ? [] : [problemOf('signer-removed', [...apps].sort(naturalOrder), [...signers])];
+}
+
+type SignedValue = { readonly name: string; readonly value: string; readonly signer: string };
+const signed = new WeakMap<Payload, readonly SignedValue[]>();
+
+function signedValues(payload: Payload): readonly SignedValue[] {
+  const values =
+    signed.get(payload) ??
+    appValues(payload).flatMap(({ name, value }) => {
+      const read = readSignedApp(value);
+      return read.ok ? { name, value, signer: read.value.signer } : [];
+    });
+  signed.set(payload, values);
+  return values;
+}
+
+// i[impl signers.compared]
+/** A member that does not report its keys counts unless the newest list is assigned to it, because then its standing tells. */
+function differingLists(
+  payload: Payload,
+  reporting: readonly Reporting[],
+  newest: KnownList,
+): readonly Problem[] {
   const differing = reporting.filter(({ details }) => stateOf(listOf(details), newest) === 'differs');
   const silent = reporting.filter(
     ({ fingerprint, details }) =>
@@ -134,7 +191,8 @@ function publishedLists(payload: Payload): readonly KnownList[] {
       const parsed = parseDefinitionFile(read.value.text, 'signed');
       const list = parsed.ok ? listWrittenBy(parsed.definition, process.env) : null;
       if (list === null || signedListProblem(list, read.value.signer) !== null) return [];
-      return [{ list: reportedSigners(list), source: `published as ${name}`, value }];
+      const keys = list.keys.map(({ fingerprint }) => fingerprint);
+      return [{ list: reportedSigners(list), source: `published as ${name}`, value, keys }];
     });
   published.set(payload, lists);
   return lists;

@@ -11,6 +11,7 @@ import { everybodyCurrent } from './everybody-current.ts';
 import { filesAreGood } from './files-are-good.ts';
 import { healedWaits } from './healed-waits.ts';
 import { heldChangeStays } from './held-change-stays.ts';
+import { laterValueStays } from './later-value-stays.ts';
 import { machineRunsWanted } from './machine-runs-wanted.ts';
 import { membersFindBack } from './members-find-back.ts';
 import { noActorFails } from './no-actor-fails.ts';
@@ -68,6 +69,7 @@ export function standardChecks(): readonly Check[] {
     healedWaits(),
     serviceRunsWhatWorked(),
     machineRunsWanted(),
+    laterValueStays(),
     signersAllow(),
     triedAppStaysInTrial(),
     assignedAppsRun(),

@@ -76,7 +76,7 @@ export function shopsDown(world: World): readonly Finding[] {
 }
 
 /** Null while the member is not assigned the shop. */
-function wantedProcess(leader: SimulatedNode, { fingerprint }: SimulatedNode): ShopProcess | null {
+export function wantedProcess(leader: SimulatedNode, { fingerprint }: SimulatedNode): ShopProcess | null {
   const payload = payloadOnDisk(leader);
   const text = (param: string) => (payload && valueByTheRules(payload, fingerprint, param)?.value) ?? '';
   const variant = shopVariantOf(titleOf(text(paramOfApp(shopApp))));

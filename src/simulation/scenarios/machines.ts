@@ -61,6 +61,27 @@ export const modelledMachines: Scenario = {
   },
 };
 
+export const laterValues: Scenario = {
+  name: 'apps-later-values',
+  about:
+    'A wrong release or value stays published, and good values follow it, while restarts hang and the power fails.',
+  nodes: 2,
+  nodesMin: 2,
+  write: (random, nodes) => {
+    const node = nodes - 1;
+    const good = firstShop(random.chance(0.5));
+    let shop = changed(random, good, 'wrong');
+    const plan = [...at(0, { do: 'machine', node }, publishing(good)), ...at(roundMs / 2, publishing(shop))];
+    for (let round = 1; round <= rounds; round += 1) {
+      const from = (round + 0.5) * roundMs;
+      const name = random.pick(shopParams.filter((param) => shop[param] !== 'wrong')) ?? 'banner';
+      shop = { ...shop, [name]: `later-${round}` };
+      plan.push(...at(from, publishing(shop)), ...(random.chance(0.4) ? someFault(random, node, from) : []));
+    }
+    return { plan: [...plan, ...at((rounds + 1.5) * roundMs, { do: 'publish', value: 'the end' })] };
+  },
+};
+
 /** One or two parts get this text, and the config file may get its other name. */
 function changed(random: SeededRandom, shop: Shop, text: string): Shop {
   const parts = random.sample(['runtime', ...shopParams], random.chance(0.7) ? 1 : 2);
