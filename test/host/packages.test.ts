@@ -143,6 +143,27 @@ it.runIf(existsSync('/usr/bin/apt-get'))(
   },
 );
 
+// g[verify change.later-values]
+it.runIf(existsSync('/usr/bin/apt-get'))(
+  'keeps the carried package of a state that an undo with later values has made the last good one',
+  async () => {
+    const { carrying, prepare, change, undo, accept, installed, objects } = machine();
+    const good = carrying('till', '1', 'good');
+    await prepare(good);
+    await accept(good);
+    for (const version of ['2', '3']) {
+      const bad = carrying('till', version, 'bad');
+      await prepare(bad);
+      await change(bad);
+      objects.clear();
+      const carry = () => undo(good, {}, { goodValues: {} });
+      for (const step of [carry, () => prepare(good, { isGoodPrepare: true }), carry, () => accept(good)])
+        expect(await step()).toMatchObject({ failure: null });
+      expect(installed()).toBe('good');
+    }
+  },
+);
+
 describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
   const failing = { 'DEBIAN/postinst': '#!/bin/sh\nexit 1\n' };
 
