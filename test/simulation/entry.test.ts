@@ -150,3 +150,45 @@ it.each([
 ])('refuses %j', (mistake, words) => {
   expect(() => simulate({ nodes: 3, seed: 1, plan: [], ...mistake } as Simulation)).toThrow(words);
 });
+
+it('lets a latency slow open links, and ends it with the other faults', () => {
+  const { versions, violations } = simulate({
+    nodes: 3,
+    seed: 1,
+    plan: [
+      { at: 0, do: 'publish', value: 'quick' },
+      { at: 1_000, do: 'conditions', latencyMs: 1_000 },
+      { at: 1_000, do: 'publish', value: 'slow' },
+      { at: 6_000, do: 'conditions', latencyMs: 60_000 },
+      { at: 6_000, do: 'crash', node: 2 },
+      { at: 6_000, do: 'revoke', node: 1 },
+    ],
+  });
+  const [quick, slow, healed] = versions.map(
+    ({ publishedAt, everywhereAt }) => (everywhereAt ?? Number.NaN) - publishedAt,
+  );
+  expect(violations).toEqual([]);
+  expect(quick).toBeLessThan(200);
+  expect(slow).toBeGreaterThan(500);
+  expect(healed).toBeGreaterThan(5_000);
+  expect(healed).toBeLessThan(30_000);
+});
+
+it('starts a node right after its stop, and lists the steps that have nothing to act on', () => {
+  const steps = (node: number, ...kinds: ('stop' | 'start' | 'crash')[]) =>
+    kinds.map((kind) => ({ at: 0, do: kind, node }));
+  const { refused, afterPlan } = simulate({
+    nodes: 3,
+    seed: 1,
+    plan: [
+      ...steps(1, 'start', 'stop', 'start'),
+      ...steps(2, 'stop', 'start', 'stop', 'stop'),
+      { at: 1_000, do: 'publish', name: 'motd', value: 'hi' },
+    ],
+  });
+  expect(afterPlan.map(({ params }) => params.motd)).toEqual(['hi', 'hi', undefined]);
+  expect(refused).toEqual([
+    { index: 0, reason: 'n1 is running' },
+    { index: 6, reason: 'n2 is down' },
+  ]);
+});

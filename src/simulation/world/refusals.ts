@@ -27,6 +27,11 @@ export class RefusalBook {
     this.#index = null;
   }
 
+  /** Notes that the present step has nothing to act on. */
+  skip(reason: string): void {
+    this.asked(reason);
+  }
+
   /** Notes a request, and returns the function that takes its answer. Without an answer, `reason` stays. */
   asked(reason: string): (answer: SettledRequest) => void {
     if (this.#index === null) return () => {};
