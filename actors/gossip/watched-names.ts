@@ -11,6 +11,8 @@ const shrinksMax = 6;
 const shrinksWithinMs = 60 * 60_000;
 
 export class WatchedNames {
+  /** How many watchers have begun since the start. */
+  begunCount = 0;
   /** The names of each watcher. */
   readonly #watchers = new Set<readonly string[]>();
   /** Undefined until the first watcher. */
@@ -21,6 +23,7 @@ export class WatchedNames {
   add(names: readonly string[], changed: () => void): () => void {
     const watcher = [...names];
     this.#watchers.add(watcher);
+    this.begunCount += 1;
     this.#listed ??= [];
     changed();
     return () => {

@@ -15,7 +15,7 @@ import { apart } from './library/apart.ts';
 import type { WarnProgram } from './library/warn-program.ts';
 import type { NodeLog } from './log.ts';
 import { type NotifyOptions, notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
-import { provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
+import { foreignTokenProblems, provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
 import type { SystemApps } from './system-apps.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
 
@@ -55,6 +55,7 @@ export function daemonActors(
   const { system, control, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
   const refused = typeof joinRefused === 'function' ? apart(joinRefused) : undefined;
   const isHealed = () => store.notes().wayBack != null;
+  const ofForeignToken = foreignTokenProblems(join, store);
   const { supervisor } = system;
   return {
     definitions: {
@@ -73,7 +74,7 @@ export function daemonActors(
       logic:
         join !== undefined &&
         provideTokenJoin({ join, endpoint, signer, control, store, random, log, warn, refused, isHealed }),
-      problems: (actor) => tokenJoinProblems(actor, store),
+      problems: (actor) => [...tokenJoinProblems(actor, store), ...ofForeignToken()],
     },
   };
 }

@@ -4,9 +4,9 @@ import type { Member, Trial } from '../../protocol/types.ts';
 import type { Said } from '../rollouts/member-standing.ts';
 import { mayFollow } from '../rollouts/window-waits.ts';
 import { type Setback, setbacksMax } from '../trials/bake.ts';
-import { type NotedSetback, type TrialNotes, watchedWave } from '../trials/trial-notes.ts';
+import { type NotedSetback, type TesterReason, type TrialNotes, watchedWave } from '../trials/trial-notes.ts';
 import type { AbortedTrial } from './due-news.ts';
-import { appWords } from './find-troubles.ts';
+import { appWords, refusalWords } from './find-troubles.ts';
 
 const setbackWords: { readonly [Cause in Setback['cause']]: string } = {
   'failed-check': 'step confirm',
@@ -42,12 +42,16 @@ export function trialFailures(
   id: number,
   { reasons = [], setbacks = [] }: Partial<TrialNotes> = {},
   members: readonly Member[] = [],
+  ownReasonOf: (reason: TesterReason) => string = () => '',
 ): AbortedTrial['failures'] {
-  const failed = reasons.flatMap(({ trial, fingerprint, trouble }) =>
-    trial === id && trouble
-      ? [{ fingerprint, cause: appWords(trouble, problemEntry(trouble.code)?.title) }]
-      : [],
-  );
+  const failed = reasons.flatMap((reason) => {
+    const { trial, fingerprint, trouble } = reason;
+    if (trial !== id || trouble === undefined) return [];
+    const cause = trouble.config
+      ? refusalWords(trouble, ownReasonOf(reason))
+      : appWords(trouble, problemEntry(trouble.code)?.title);
+    return { fingerprint, cause };
+  });
   const setBack = setbacks
     .filter(({ trial }) => trial === id)
     .map(({ fingerprint, cause, apps }) => ({

@@ -47,6 +47,16 @@ export function allValues(payload: Pick<Payload, 'params' | 'secrets' | 'values'
   return [...payload.params, ...secretsOf(payload), ...(payload.values ?? [])];
 }
 
+/** The params that are a secret on some level. */
+export const secretNames = memoized(
+  (payload: Payload): ReadonlySet<string> =>
+    new Set(
+      allValues(payload)
+        .filter(isSealed)
+        .map(({ name }) => name),
+    ),
+);
+
 /** The values as they would be if the trial were promoted. */
 export function afterTrial(
   values: readonly Value[],

@@ -63,6 +63,8 @@ export interface ListedApp {
   readonly hasRestartFailed?: true;
   /** While a change waits for the window: the last change has failed, so the app takes a retry and no restart. */
   readonly isRetryable?: true;
+  /** The entry is the config of the program around the node. */
+  readonly isConfig?: true;
 }
 
 export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReason' | 'tellsLeader'>;
@@ -94,6 +96,7 @@ const flagLetters = {
   awaitsWindow: 'w',
   isRetryable: 'y',
   hasRestartFailed: 's',
+  isConfig: 'p',
 } as const;
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
 /** Stands for an empty `alsoFollows`. */

@@ -121,17 +121,35 @@ describe('a change that only watchers follow', () => {
 
   it('is neither refused nor left out when no member of the trial watches', async () => {
     watch([other]);
-    await apply({ groups: [{ name: 'south', members: ['node-4'] }] });
     const named = await apply({ set: [flag('a')], ...job, try_on: ['node-2'] });
     expect(named).toMatchObject(noted('none is in the trial'));
+  });
+
+  // g[verify trial.unwatched]
+  it.each([[1], [['node-4']]])(
+    'meets a guard if none of them runs, and is promoted once that is accepted, on %j',
+    async (try_on) => {
+      watch([other]);
+      await other.stop();
+      grove.advance(5_000);
+      const request = { set: [flag('b')], ...job, try_on };
+      expect(await apply(request)).toMatchObject({
+        reason: { details: { guards: [{ code: 'unwatched' }] } },
+      });
+      expect(await apply({ ...request, accept: ['unwatched'] })).not.toHaveProperty('value.left_out');
+      grove.advance(15_000);
+      expect(await status()).toMatchObject({ state: 'promoted' });
+    },
+  );
+
+  // g[verify trial.unwatched]
+  it("meets no guard for a site's own value while another site tries that param", async () => {
+    watch([one, other]);
     await other.stop();
-    grove.advance(2 * bakeMs);
-    expect(await status()).toMatchObject({ state: 'promoted' });
-    const away = await apply({ set: [flag('b', 'south')], ...job });
-    expect(away).toMatchObject(noted('none is in the trial'));
-    expect(away).not.toHaveProperty('value.left_out');
-    grove.advance(15_000);
-    expect(await status()).toMatchObject({ state: 'promoted' });
+    grove.advance(5_000);
+    expect(await apply({ set: [flag('a', 'node-2'), flag('b', 'node-4')], ...job })).toMatchObject({
+      ok: true,
+    });
   });
 
   it('goes in waves, none of which waits for a watcher that is off', async () => {
@@ -146,21 +164,23 @@ describe('a change that only watchers follow', () => {
     expect(await status()).toMatchObject({ state: 'promoted' });
   });
 
-  it('goes out untried beside a running trial, which blocks the change of an app', async () => {
-    await install(shop(), [other]);
+  it('is refused beside a running trial', async () => {
     watch([one, two], ['flag', 'motd']);
     await apply({ set: [flag('on')], ...job });
-    for (const try_on of [1, ['node-2']]) {
-      const motd = { name: 'motd', value: String(try_on), ...job, try_on };
-      expect(await settings().set(motd, actor)).toMatchObject(
-        noted('watchers get the change of motd untried'),
-      );
-    }
-    expect(await apply({ set: [release('1.6')], ...job })).toMatchObject({
-      reason: { code: 'operation_in_progress' },
-    });
+    for (const try_on of [1, ['node-2']])
+      expect(await settings().set({ name: 'motd', value: 'hi', ...job, try_on }, actor)).toMatchObject({
+        reason: { code: 'operation_in_progress' },
+      });
+  });
+
+  it('does not pass when its watcher vanishes without a goodbye', async () => {
+    watch([one, two]);
+    await apply({ set: [flag('on')], ...job });
     grove.advance(5_000);
-    expect([two.param('motd'), two.param('flag')]).toEqual(['node-2', null]);
+    await one.crash();
+    grove.advance(16 * 60_000);
+    expect(await status()).toMatchObject({ state: 'paused', members: [{ state: 'silent' }] });
+    expect(two.param('flag')).toBeNull();
   });
 });
 

@@ -1,0 +1,27 @@
+/** Holds back the first values of a program that has crashed in a trial. */
+import { type GroveSystem, whenStoreFails } from '../../../actors/index.ts';
+import { trialName } from '../../../machines/index.ts';
+import { setbacksMax, watchedWave } from '../../fleet/index.ts';
+import type { NodeStore } from '../../store/index.ts';
+import type { StartHold } from '../library/start-wait.ts';
+
+export function holdAfterCrash(system: GroveSystem, store: NodeStore): StartHold {
+  return { actor: system.supervisor.system.get(trialName), lasts: () => reportsCrash(system, store) };
+}
+
+// g[impl trial.watchers]
+/**
+ * The value on trial may have caused the last crash, and may crash the program again at the first call. So a member waits the full time,
+ * in which its report can reach the leader and an abort can arrive. A leader that tries the value waits until it has counted its crash.
+ */
+function reportsCrash({ standing, reporter, supervisor }: GroveSystem, store: NodeStore): boolean {
+  const trial = standing?.trial;
+  if (trial === undefined || (reporter.crashSeq ?? 0) < trial.id || reporter.ownTrial() === null)
+    return false;
+  const setbacks = whenStoreFails(
+    () => watchedWave(store.notes().trials, trial)?.setbacks ?? [],
+    () => [],
+  );
+  const ownBoot = supervisor.getSnapshot().context.input.boot;
+  return setbacks.length >= setbacksMax || !setbacks.some(({ boot }) => boot === ownBoot);
+}
