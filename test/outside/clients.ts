@@ -1,11 +1,11 @@
-/** Concurrent clients that write params, pairs of params, secrets and groups, some of them as a compare-and-set. */
+/** Concurrent clients that set and unset params, and write pairs of params, secrets and groups, also as a compare-and-set. */
 import type { RequestOf } from '../../src/daemon/index.ts';
 import type { Purpose, Signed } from './history.ts';
 import type { Grove, RealNode } from './nodes.ts';
 import type { Chance } from './time.ts';
 
-/** Every mark stays in the version, which has room for 1,000 params. */
-const marksMax = 900;
+/** Every mark stays in the version, which has room for 1,000 params. The rest is for spares. */
+const marksMax = 800;
 const openRequestsMax = 5;
 
 type Apply = RequestOf<'/grove/params/apply'>;
@@ -16,6 +16,8 @@ export class Clients {
   readonly #chance: Chance;
   /** Versions that a client has read, and will write on when a leader has their number with other content. */
   readonly #reviews = new Set<Signed>();
+  /** The spares that a client has asked to unset. */
+  readonly #unset = new Set<string>();
   #marks = 0;
 
   constructor(grove: Grove, chance: Chance) {
@@ -40,6 +42,23 @@ export class Clients {
     return this.#write(node, pair, {}, purpose);
   }
 
+  /** Sets spares: params that are named after their write, and that one later write unsets. */
+  writeSpares(node: RealNode, count = 2): Promise<boolean> {
+    const spare = (mark: string, index: number) => ({
+      name: `${mark.replace('mark', 'spare')}-${index}`,
+      value: 'x',
+    });
+    return this.#write(node, (mark) => Array.from({ length: count }, (_, index) => spare(mark, index)));
+  }
+
+  async #unsetSpare(node: RealNode): Promise<void> {
+    const names = node.signed?.payload.params.map(({ name }) => name) ?? [];
+    const name = this.#chance.of(names.filter((own) => own.startsWith('spare-') && !this.#unset.has(own)));
+    if (name === undefined) return;
+    this.#unset.add(name);
+    await this.#write(node, () => [], { unset: [name] }, { removes: name });
+  }
+
   #request(node: RealNode): unknown {
     const { nodes } = this.#grove;
     return this.#chance.of<() => unknown>([
@@ -50,6 +69,9 @@ export class Clients {
       () => this.writePair(node),
       () => this.writePair(node),
       () => this.#write(node, hostAndSecret),
+      () => this.writeSpares(node),
+      () => this.#unsetSpare(node),
+      () => this.#unsetSpare(node),
       () => this.#compareAndSet(node, node.signed),
       () => this.#compareAndSet(node, this.#chance.of(nodes).signed),
       () => node.signed !== null && this.#reviews.add(node.signed),

@@ -10,6 +10,10 @@ import { type Chance, nowMs, until } from './time.ts';
 const hourMs = 3_600_000;
 const skewsMs = [0, 20_000, -20_000, hourMs, -hourMs, 720 * hourMs, -720 * hourMs] as const;
 
+/** Half of the operators accept the risk of cancelling a takeover. */
+const accepting = (chance: Chance) =>
+  chance.of([{}, { accept: ['cut-off', 'standby-away', 'successor-away'] }]);
+
 /** Each function resolves when its fault has ended. It does nothing if no node is suitable for the fault. */
 const faultTable = {
   kill: (faults, chance) => faults.crash(faults.victim(chance), chance.milliseconds(0, 6)),
@@ -52,7 +56,7 @@ const faultTable = {
       // Clients add the last node to groups, and a revocation would take their marks away.
       if (label === undefined || member === grove.nodes[4] || members.length < grove.nodes.length) return;
       leader.record({ kind: 'fault', what: `revoke n${member.index}` });
-      await leader.ask('/grove/revoke', { fingerprint }, { removes: label });
+      await leader.ask('/grove/revoke', { fingerprint, ...accepting(chance) }, { removes: label });
       await faults.last(chance.milliseconds(8, 30));
       if (!faults.isOver)
         await faults.onLeader(chance, (next) => next.lists(member) || grove.admit(next, member));
@@ -60,13 +64,17 @@ const faultTable = {
   'hand-over': (faults, chance) =>
     faults.onLeader(chance, (leader, { index, fingerprint }) => {
       leader.record({ kind: 'fault', what: `hand over to n${index}` });
-      return leader.ask('/grove/hand-over', { member: fingerprint }, { successor: fingerprint });
+      return leader.ask(
+        '/grove/hand-over',
+        { member: fingerprint, ...accepting(chance) },
+        { successor: fingerprint },
+      );
     }),
   standby: (faults, chance) =>
     faults.onLeader(chance, (leader, member) => {
       const step = leader.hasStandby(member) ? 'remove' : 'add';
       leader.record({ kind: 'fault', what: `standby ${step} n${member.index}` });
-      return leader.ask(`/grove/standby/${step}`, { member: member.fingerprint });
+      return leader.ask(`/grove/standby/${step}`, { member: member.fingerprint, ...accepting(chance) });
     }),
   'take-over': (faults, chance) =>
     faults.depose(chance, async (leader, member) => {
@@ -77,6 +85,20 @@ const faultTable = {
       if ((await standby.ask('/grove/take-over', { accept: ['leader-heard'] })) === null) return;
       const next = chance.of(grove.membersOf(standby));
       if (next !== undefined) await standby.ask('/grove/standby/add', { member: next.fingerprint });
+    }),
+  // A cut-off standby leads for a while and fails. The leader goes on for longer, and withdraws its grant.
+  'cancel-takeover': (faults, chance) =>
+    faults.onLeader(chance, (leader, member) => {
+      const standby = chance.of(faults.grove.nodes.filter((node) => leader.hasStandby(node)));
+      if (standby === undefined) return leader.ask('/grove/standby/add', { member: member.fingerprint });
+      const cancel = async () => {
+        standby.record({ kind: 'fault', what: 'take over, to be cancelled' });
+        await standby.ask('/grove/take-over', { although_removed: true, accept: ['leader-heard'] });
+        await sleep(chance.milliseconds(2, 5));
+        await faults.crash(standby, chance.milliseconds(4, 8));
+        await leader.ask('/grove/standby/remove', { member: standby.fingerprint, accept: ['cut-off'] });
+      };
+      return faults.cut(faults.around([standby]), cancel());
     }),
   'take-back': async (faults, chance) => {
     const leaders = faults.grove.leaders();

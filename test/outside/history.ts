@@ -24,6 +24,8 @@ export type Observation =
       readonly signature: string;
       readonly upToDate: readonly string[];
       readonly undone: readonly string[];
+      /** It says of a lost version that it cannot tell what is undone. */
+      readonly cannotTell?: boolean;
     }
   | { readonly kind: 'fork'; readonly seq: number }
   /** A call of a watcher of `name` and a second param. Every write sets both params to the same value. */
@@ -55,7 +57,7 @@ export interface Purpose {
   readonly mark?: string;
   /** Of a compare-and-set: the signature of the version whose number it expects. */
   readonly expects?: string;
-  /** Of a revocation: the member's label. Each invite has a new label, so a label that returns is an undone removal. */
+  /** A revoked member's label, or a param that is unset. Neither name is given out twice, so one that returns is an undone removal. */
   readonly removes?: string;
   /** Of a hand-over: the new leader's fingerprint. */
   readonly successor?: string;

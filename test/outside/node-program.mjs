@@ -89,6 +89,7 @@ async function askVerdict() {
     upToDate: rollout.value.members.flatMap(({ state, fingerprint }) =>
       state === 'up-to-date' ? fingerprint : [],
     ),
+    cannotTell: undone.value.some(({ is_base_unknown }) => is_base_unknown),
     undone: undone.value.flatMap(({ params, groups = [], members_back }) => [
       ...params,
       ...groups.map(({ group }) => group),

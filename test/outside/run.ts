@@ -43,10 +43,14 @@ async function form(): Promise<void> {
   const [founder, ...members] = grove.nodes;
   await Promise.all(grove.nodes.map((node) => node.start()));
   await insist('init', () => founder.ask('/grove/init', { label: 'n0' }));
-  for (const node of members) await insist('a join', () => node.lists(node) || grove.admit(founder, node));
   await insist('the recovery key', () => founder.ctl('recovery-key', 'create', grove.recoveryKey));
-  for (const { fingerprint } of members.slice(0, 2))
-    await insist('a standby', () => founder.ask('/grove/standby/add', { member: fingerprint }));
+  // Most members join after the first standby, so a leader that compares with too early a version overlooks their removal.
+  for (const [index, node] of members.entries()) {
+    await insist('a join', () => node.lists(node) || grove.admit(founder, node));
+    if (index < 2)
+      await insist('a standby', () => founder.ask('/grove/standby/add', { member: node.fingerprint }));
+  }
+  await insist('the first spares', () => clients.writeSpares(founder, 20));
   await insist('the first write', () => clients.writeAll(founder));
   await insist('the first rollout', () => isFollowed(founder));
   if (!kinds.some((kind) => kind.startsWith('restore'))) return;

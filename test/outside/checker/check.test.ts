@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { importsOf } from '../../tidy/imports.ts';
 import { check } from './check.ts';
 import { type Breach, type Exception, exceptionTable } from './findings.ts';
-import { fingerprint, members, Story } from './story.ts';
+import { fingerprint, members, type Node, Story } from './story.ts';
 import { isOlder, orderOf } from './versions.ts';
 
 type Tell = (story: Story) => void;
@@ -39,6 +39,13 @@ const breaches: Record<Breach, Tell> = {
     story.write(0, { outcome: 'unknown' });
     story.publish(0, { params: [] });
     story.end(0, 'mark-1');
+  },
+  'a restore lost what its backup had': (story) => {
+    const first = story.held(1);
+    story.spread(story.write(0), 1);
+    story.ask(1, { method: 'backup' });
+    story.restore(1, first);
+    story.end(0);
   },
   'an undone change is not named': (story) => {
     story.write(0);
@@ -150,6 +157,7 @@ const exceptions: Record<Exception, Tell> = {
   'a withdrawn grant': (story) => {
     story.lead(1, 1);
     story.write(1);
+    story.ask(0, { method: '/grove/standby/remove' });
     story.publish(0, { issue: 2 });
     story.end(0, 'mark-1');
   },
@@ -157,6 +165,7 @@ const exceptions: Record<Exception, Tell> = {
     story.lead(1, 1);
     story.publish(1, { members: members(1, 2) });
     story.write(1);
+    story.ask(0, { method: 'take-over' });
     story.publish(0, { issue: 2 });
     story.end(0, 'mark-1');
   },
@@ -205,13 +214,112 @@ const exceptions: Record<Exception, Tell> = {
     story.lead(2, 1);
     story.end(2);
   },
-  'too many changes are named': (story) => {
+  'the leader cannot tell': (story) => {
+    story.spread(story.write(0), 1);
     story.write(0);
-    story.lead(1, 1);
-    story.write(1);
-    story.end(1, 'mark-1', 'mark-2');
+    story.spread(story.lead(1, 1), 2);
+    story.lead(2, 0);
+    endUnable(story, 2);
+  },
+  'a misplaced parting after a restore': (story) => {
+    story.record(0, { kind: 'fault', what: 'clock off by -20 s' });
+    story.spread(story.write(0), 1);
+    story.restore(0, story.held(2));
+    story.publish(0, { seq: 3 });
+    story.end(0, 'mark-1', 'mark-2');
   },
 };
+
+function endUnable(story: Story, leader: Node): void {
+  story.end(leader);
+  const { signature } = story.held(leader);
+  story.record(leader, { kind: 'verdict', signature, upToDate: [], undone: [], cannotTell: true });
+}
+
+/** Node 1 takes over, and unsets a param that the first write has set. Node 0 then raises the issue. */
+function cancelledUnset(story: Story): void {
+  story.spread(story.write(0, {}, ['spare-1-0']), 1);
+  story.lead(1, 1);
+  story.ask(1, { removes: 'spare-1-0', mark: 'mark-9', outcome: 'unknown' });
+  story.publish(1, { params: story.held(1).payload.params.filter(({ name }) => name !== 'spare-1-0') });
+  story.ask(0, { method: '/grove/standby/remove' });
+  story.publish(0, { issue: 2 });
+}
+
+const unstated = 'a change was undone without a stated cause';
+
+/** Histories that look like a stated exception, and are none. */
+const lookalikes: readonly (readonly [title: string, found: Breach, tell: Tell])[] = [
+  [
+    'a takeover that drops a write which its node held',
+    unstated,
+    (story) => {
+      const { payload } = story.held(1);
+      story.spread(story.write(0), 1);
+      story.lead(1, 1, { params: payload.params });
+      story.end(1, 'mark-1');
+    },
+  ],
+  [
+    'a recovery that deletes the params',
+    unstated,
+    (story) => {
+      story.spread(story.write(0), 2);
+      story.recover(2, { params: [] });
+      story.end(2, 'mark-1');
+    },
+  ],
+  [
+    'a restored leader that drops a write of its backup',
+    unstated,
+    (story) => {
+      story.spread(story.write(0), 1);
+      story.restore(0, story.held(0));
+      story.publish(0, { params: [] });
+      story.end(0, 'mark-1');
+    },
+  ],
+  [
+    'a new issue that nobody asked for',
+    unstated,
+    (story) => {
+      story.lead(1, 1);
+      story.write(1);
+      story.publish(0, { issue: 2 });
+      story.end(0, 'mark-1');
+    },
+  ],
+  [
+    'a cancelled takeover whose unset is not named',
+    'an undone change is not named',
+    (story) => {
+      cancelledUnset(story);
+      story.end(0);
+    },
+  ],
+  [
+    'a leader that holds the common version, and says that it cannot tell',
+    'an undone change is not named',
+    (story) => {
+      story.write(0);
+      story.lead(1, 1);
+      endUnable(story, 1);
+    },
+  ],
+  ...['mark-2', 'n2'].map(
+    (name) =>
+      [
+        `a takeover after which ${name} is named, although it is in force`,
+        'a change in force is named as undone',
+        (story: Story) => {
+          story.write(0);
+          story.lead(1, 1);
+          story.write(1);
+          story.end(1, 'mark-1', name);
+        },
+      ] as const,
+  ),
+];
 
 /** The restored leader uses a number again, and all nodes take the winner. Returns the loser's mark. */
 function fork(story: Story): string {
@@ -277,6 +385,18 @@ describe('the checker', () => {
     ],
   ])('excuses no ok that was lost by %s, even if it is named', (_cause, tell) => {
     expect(judged(tell).breaches).toContain('an ok was lost without a stated cause');
+  });
+
+  it.each(lookalikes)('does not excuse %s', (_title, found, tell) => {
+    expect(judged(tell).breaches).toContain(found);
+  });
+
+  it('is content with a lost unset that is named', () => {
+    const { breaches: found } = judged((story) => {
+      cancelledUnset(story);
+      story.end(0, 'spare-1-0');
+    });
+    expect(found).toEqual([]);
   });
 
   it.each(Object.entries(exceptions))('counts the exception "%s", and finds no breach', (kind, tell) => {

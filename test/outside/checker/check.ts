@@ -15,7 +15,16 @@ export interface Judgement {
   readonly counts: { readonly [what: string]: number };
 }
 
-const judges = [judgeVersions, judgeSteps, judgeAnswers, judgeLosses, judgeValues, judgeVerdicts, judgeEnd];
+const judges = [
+  judgeVersions,
+  judgeSteps,
+  judgeRestores,
+  judgeAnswers,
+  judgeLosses,
+  judgeValues,
+  judgeVerdicts,
+  judgeEnd,
+];
 
 export function check(history: History): Judgement {
   const run = new Observed(history);
@@ -52,7 +61,7 @@ function* judgeVersions(run: Observed): Iterable<Finding> {
       yield breach('no rightful leader signed a version', version, name);
     const number = `${version.term} ${version.seq}`;
     if (numbers.has(number))
-      yield run.wasRestoredBefore(version.leader, version)
+      yield run.mayBeSignedTwice(version)
         ? stated('a number with other content', version, name)
         : breach('a number has two contents', version, name);
     numbers.set(number, version);
@@ -82,6 +91,24 @@ function* judgeSteps(run: Observed): Iterable<Finding> {
       yield breach('a revoked member got a later version', step, detail);
     if (from.seq === to.seq && !run.all('fork').some(({ seq }) => seq === to.seq))
       yield breach('a fork was not reported', step, detail);
+  }
+}
+
+/** A restored node has at least the version that it held when its last backup began. */
+function* judgeRestores(run: Observed): Iterable<Finding> {
+  for (const restore of run.all('restored')) {
+    const { node, atMs } = restore;
+    const backup = run
+      .all('request')
+      .findLast(
+        (one) => one.node === node && one.method === 'backup' && one.outcome === 'ok' && one.atMs < atMs,
+      );
+    const held = run.reads.findLast(
+      (read) => read.node === node && read.atMs < (backup?.beganMs ?? 0),
+    )?.version;
+    const back = run.readAfter(node, atMs)?.version;
+    if (held !== undefined && back !== undefined && isOlder(back.order, held.order))
+      yield breach('a restore lost what its backup had', restore, `${run.name(back)}, not ${run.name(held)}`);
   }
 }
 
@@ -128,7 +155,7 @@ function* judgeCompareAndSet(
     (made?.marks.size ?? 0) <= expected.marks.size + 1;
   if (isNext && isOnExpected) return;
   const mayHaveReturned =
-    having.every(({ term }) => term !== expected.term) || run.wasRestoredBefore(expected.leader, ...having);
+    having.every(({ term }) => term !== expected.term) || run.mayBeSignedTwice(expected, ...having);
   yield isNext && mayHaveReturned
     ? stated('expect_seq on other content', write, detail)
     : breach('a compare-and-set built on another version', write, detail);

@@ -8,6 +8,7 @@ export const breachTable = {
   'a fork was not reported': { canHeal: true },
   'a node returned to an older version': { canHeal: false },
   'a change was undone without a stated cause': { canHeal: false },
+  'a restore lost what its backup had': { canHeal: false },
   'an undone change is not named': { canHeal: true },
   'a change in force is named as undone': { canHeal: true },
   'an ok was lost without a stated cause': { canHeal: true },
@@ -42,7 +43,8 @@ export const exceptionTable = {
   'expect_seq on other content': 'which `expect_seq` does not notice',
   'an undone removal': 'a takeover or a restore can undo the removal',
   'a loss that cannot be named': 'some other losses cannot be named',
-  'too many changes are named': 'may also name too many changes',
+  'the leader cannot tell': 'says that it cannot tell',
+  'a misplaced parting after a restore': 'can then mislead `undone`',
 } as const;
 
 export type Breach = keyof typeof breachTable;

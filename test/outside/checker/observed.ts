@@ -85,10 +85,19 @@ export class Observed {
     );
   }
 
-  /** Whether the node with that key was restored before these versions were all read. */
-  wasRestoredBefore(fingerprint: string, ...versions: readonly Version[]): boolean {
+  /** The versions with which the node of that key came back from a restore, before these versions were all read. */
+  backupsBefore(fingerprint: string, ...versions: readonly Version[]): readonly Version[] {
     const lastMs = Math.max(...versions.map(({ atMs }) => atMs));
-    return this.wasRestored(this.nodeOf(fingerprint), Number.NEGATIVE_INFINITY, lastMs);
+    return this.all('restored')
+      .filter(({ node, atMs }) => node === this.nodeOf(fingerprint) && atMs < lastMs)
+      .flatMap(({ node, atMs }) => this.readAfter(node, atMs)?.version ?? []);
+  }
+
+  /** Whether its leader came back from a restore with an older version, and may have signed the number of `version` again. */
+  mayBeSignedTwice(version: Version, ...others: readonly Version[]): boolean {
+    return this.backupsBefore(version.leader, version, ...others).some(
+      (backup) => backup.term !== version.term || backup.seq < version.seq,
+    );
   }
 
   name({ seq, leader }: Version): string {

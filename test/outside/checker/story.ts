@@ -66,22 +66,22 @@ export class Story {
   }
 
   /** `node` begins the next term on the version that it holds. The rank 0 stands for a hand-over. */
-  lead(node: Node, rank: number): Signed {
+  lead(node: Node, rank: number, changes: Partial<Payload> = {}): Signed {
     const { leader_key, payload } = this.held(node);
     if (rank === 0) this.ask(0, { method: 'hand-over', successor: fingerprint(node) });
     else this.ask(node, { method: 'take-over' });
     const terms = [...(payload.terms ?? [{ leader_key }]), { leader_key: keys[node].publicKey, rank }];
-    return this.publish(node, { terms });
+    return this.publish(node, { terms, ...changes });
   }
 
-  recover(node: Node): Signed {
+  recover(node: Node, changes: Partial<Payload> = {}): Signed {
     this.ask(node, { method: 'take-over' });
     const recovery: Term = {
       leader_key: keys[node].publicKey,
       recovery: 0,
       after: { seq: this.held(node).payload.seq },
     };
-    return this.publish(node, { terms: [recovery] });
+    return this.publish(node, { terms: [recovery], ...changes });
   }
 
   restore(node: Node, backup: Signed): void {

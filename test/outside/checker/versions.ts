@@ -16,6 +16,8 @@ export interface Version {
   readonly isSigned: boolean;
   readonly members: Signed['payload']['members'];
   readonly marks: ReadonlySet<string>;
+  /** The labels of its members and the names of its spare params: what a removal takes away. */
+  readonly removables: ReadonlySet<string>;
   readonly values: Values;
   /** The time and the node of this version's first read. */
   readonly atMs: number;
@@ -51,6 +53,10 @@ export function versionOf(signed: Signed, firstRead: Pick<Version, 'atMs' | 'nod
       grant.leader_key === leader_key,
     members,
     marks: new Set([...params, ...groups].map(({ name }) => name).filter((name) => name.startsWith('mark-'))),
+    removables: new Set([
+      ...members.map(({ label }) => label),
+      ...params.map(({ name }) => name).filter((name) => name.startsWith('spare-')),
+    ]),
     values: Object.fromEntries(params.map(({ name, value }) => [name, value])),
     atMs: firstRead.atMs,
     node: firstRead.node,
