@@ -172,6 +172,8 @@ async function listUndone({ request, output }: CommandContext): Promise<void> {
     const { seq, hash, is_verified, members_back, members_lost, values, groups, trials } = version;
     output.line(`${output.style.strong(`version ${seq}`)}  ${safe(hash)}`);
     if (!is_verified) output.line('  a member says that it had this version, and has not shown it');
+    if (version.is_base_unknown)
+      output.line(`  the leader cannot tell which changes are undone: see \`payload --seq ${safe(hash)}\``);
     for (const { label } of members_back) output.line(`  revoked, and a member again: ${safe(label)}`);
     for (const { label } of members_lost) output.line(`  invited or renamed: ${safe(label)}`);
     for (const { label } of version.standbys_back) output.line(`  removed as a standby: ${safe(label)}`);

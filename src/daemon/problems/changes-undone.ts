@@ -39,6 +39,7 @@ export function undoneVersions(parts: ControlSources): readonly UndoneVersion[] 
       noticed_at: noticedAt,
       heard_from: heardFrom === null ? null : { fingerprint: heardFrom, label: labelOf(heardFrom) },
       is_verified: undone !== null,
+      ...(undone?.isBaseUnknown && { is_base_unknown: true }),
       members_back: named(undone?.membersBack),
       members_lost: named(undone?.membersLost),
       standbys_back: named(undone?.standbysBack),
@@ -107,6 +108,7 @@ function lostChanges(version: UndoneVersion, leader: string): LostChanges {
     trialsEnded: tried('ended'),
     trialsBegun: tried('started'),
     blocksSecrets: version.blocks_secrets,
+    isBaseUnknown: version.is_base_unknown === true,
   };
 }
 

@@ -100,10 +100,14 @@ export function heldChangeStays(): Check {
   };
 }
 
-function lossOf(lost: Published, next: Published): Loss {
+function baseOf(lost: Published, next: Published): Published {
   let base = lost.parent;
   while (base !== null && !buildsOn(next, base)) base = base.parent;
-  const before = (base ?? lost).payload;
+  return base ?? lost;
+}
+
+function lossOf(lost: Published, next: Published): Loss {
+  const before = baseOf(lost, next).payload;
   // A removal takes the own values and the groups of its member with it.
   const stays = (place: string) =>
     [before, lost.payload, next.payload].every(
@@ -176,6 +180,16 @@ function unnamed(
   const named = rows
     .filter((row) => buildsOn(published.get(row.hash) ?? current, lost))
     .flatMap(({ undone }) => (undone === null ? [] : [undone]));
+  // The terms name the base of a takeover. After a restore or with a wrong clock, the leader may not recognise the base.
+  const { version: base, payload: before } = baseOf(lost, current);
+  const signers = [...published.values()].flatMap(({ parent, payload }) =>
+    parent?.version.hash === base.hash ? [payload.leader_fp] : [],
+  );
+  const canTell =
+    store.payloadAt(base.seq)?.version.hash === base.hash &&
+    new Set(signers).size === signers.length &&
+    before.created_at <= lost.payload.created_at;
+  if (!canTell && named.some(({ isBaseUnknown }) => isBaseUnknown)) return [];
   return [
     ...loss.membersBack
       .filter((fp) => !named.some(({ membersBack }) => membersBack.some((member) => member.fp === fp)))

@@ -1,0 +1,110 @@
+/**
+ * Finds the last payload on which a replaced payload and the leader's history both build.
+ *
+ * The comparison of the two sides is only right with exactly that payload. With a later one, the changes in force look as if the
+ * replaced side had taken them back. With an earlier one, the removal of a member that joined in between is hidden. A term names the
+ * payload that it went on from. Within one term the sides come from a restore, and only the dates tell.
+ *
+ * What must always hold: a payload is called exact only if the history has no gap in which the sides could have parted.
+ */
+import type { GroveStore } from '../../src/ports/index.ts';
+import {
+  branchedFrom,
+  createdMs,
+  earliest,
+  lastShared,
+  lineOf,
+  payloadView,
+} from '../../src/protocol/index.ts';
+import type { Payload, Version } from '../../src/protocol/types.ts';
+import { storedVersions, storedWithHash } from '../payloads/last-listing.ts';
+
+/** Unless it is exact, `payload` is an earlier common one, if any is known. */
+type CommonBase =
+  | { readonly isExact: true; readonly payload: Payload }
+  | { readonly isExact: false; readonly payload: Payload | null };
+
+interface Sides {
+  readonly replaced: Payload;
+  readonly current: Payload;
+  /** The payload of the history with the number of `replaced`, and other content. */
+  readonly rival: Payload | null;
+  /** This process has published the replaced side, from this number on. */
+  readonly ownFromSeq: number | undefined;
+}
+
+// g[impl undone.cannot-tell]
+export function commonBase(store: GroveStore, sides: Sides): CommonBase {
+  const { replaced, current, rival } = sides;
+  const later = [turnAfter(store, replaced) ?? current, current];
+  // A former leader that takes the grove back builds on a payload of the term that it ends.
+  const [resumed] = later.flatMap((payload) => {
+    const named = branchedFrom(replaced, payload);
+    const base = named && payloadOf(store, named);
+    return named && base && lineOf(base) === lineOf(replaced) ? [{ named, base }] : [];
+  });
+  const shared = resumed?.named ?? earliest(later.map((payload) => lastShared(replaced, payload)));
+  if (shared !== null && shared.seq < replaced.seq) return baseByTerms(store, replaced, shared);
+  const isBuiltOn = resumed !== undefined && createdMs(replaced) <= createdMs(resumed.base) && rival === null;
+  return isBuiltOn ? { isExact: true, payload: replaced } : baseByDates(store, sides);
+}
+
+function baseByTerms(store: GroveStore, replaced: Payload, named: Version): CommonBase {
+  const stored = store.payloadAt(named.seq);
+  // Other content under that number: the sides had parted before.
+  if (stored !== null && stored.version.hash !== named.hash) return { isExact: false, payload: null };
+  const base = payloadOf(store, named);
+  if (base === null) {
+    const [earlier] = storedVersions(store, named.seq);
+    return { isExact: false, payload: earlier === undefined ? null : payloadView(earlier.signed.payload) };
+  }
+  // After a second change of leaders, the named payload may belong to one side already.
+  const before = lastShared(replaced, base);
+  if (before !== null && before.seq <= named.seq && before.hash !== named.hash)
+    return baseByTerms(store, replaced, before);
+  // Its leader was restored before it published that payload, or its clock was set back.
+  const isTooLate = lineOf(base) === lineOf(replaced) && createdMs(base) > createdMs(replaced);
+  return isTooLate ? { isExact: false, payload: null } : { isExact: true, payload: base };
+}
+
+/** The restored leader published after the other side had ended. */
+function baseByDates(store: GroveStore, { replaced, current, rival, ownFromSeq }: Sides): CommonBase {
+  const other = rival ?? oldestFrom(store, replaced.seq + 1) ?? current;
+  const endedMs = Math.min(createdMs(replaced), createdMs(other));
+  // If the history has only the earlier side, no date in it shows where the restored leader began.
+  let isExact = ownFromSeq !== undefined || rival === null || createdMs(rival) >= createdMs(replaced);
+  let aboveSeq = ownFromSeq ?? replaced.seq;
+  for (const { signed } of storedVersions(store, aboveSeq)) {
+    const payload = payloadView(signed.payload);
+    const isOnOneSide = (lastShared(replaced, payload)?.seq ?? Infinity) < payload.seq;
+    if (createdMs(payload) <= endedMs && !isOnOneSide)
+      return isExact ? { isExact: payload.seq + 1 === aboveSeq, payload } : { isExact, payload: null };
+    [isExact, aboveSeq] = [true, payload.seq];
+  }
+  return { isExact: false, payload: null };
+}
+
+function payloadOf(store: GroveStore, version: Version): Payload | null {
+  const stored = storedWithHash(store, version);
+  return stored && payloadView(stored.signed.payload);
+}
+
+/** The stored payload with this number, or else with the next higher one. */
+export function oldestFrom(store: GroveStore, seq: number): Payload | null {
+  let oldest = store.payloadAt(seq);
+  for (const stored of oldest === null ? storedVersions(store) : []) {
+    if (stored.version.seq < seq) break;
+    oldest = stored;
+  }
+  return oldest === null ? null : payloadView(oldest.signed.payload);
+}
+
+/** The oldest stored payload with a higher number and other terms. */
+function turnAfter(store: GroveStore, replaced: Payload): Payload | null {
+  let turn: Payload | null = null;
+  for (const { version, signed } of storedVersions(store)) {
+    if (version.seq <= replaced.seq || version.line === lineOf(replaced)) break;
+    turn = payloadView(signed.payload);
+  }
+  return turn;
+}
