@@ -1,7 +1,7 @@
 /**
  * Detects that the members may have newer versions than this leader, or another leader. Its `ok` would then be a wrong result.
  *
- * A restored leader may lack versions that only the members have. Its own next versions use their numbers again, and one side's changes
+ * A restored or copied leader may lack versions that only the members have. Its own next versions use their numbers again, and one side's changes
  * replace the other's when they meet. A former leader that was revoked reaches nobody. Neither node has proof, so both refusals are guards.
  *
  * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members speak in that time.
@@ -13,20 +13,29 @@ import type { Needs } from '../node-resources.ts';
 import type { Notices } from '../notice-board.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
-// g[impl leader.restored-alone]
-/** The leader's version `seq` is still that of its backup, which lists other members, and nothing has ended the guard since the restore. */
-export function isRestoredAlone(store: GroveStore, notices: Readonly<Notices>, seq: number): boolean {
+// g[impl leader.restored-alone] g[impl leader.copied]
+/**
+ * Why the guard `holding` applies: the leader's version `seq` is still that of its backup or copy, which lists other members, and nothing
+ * has ended the guard since. Null: it does not apply.
+ */
+export function aloneAfter(
+  store: GroveStore,
+  notices: Readonly<Notices>,
+  seq: number,
+): 'restore' | 'copy' | null {
   const { standing } = notices.supervisor;
-  if (standing?.role !== 'leader' || standing.members.length === 1) return false;
-  if (greetedMembers(notices).length > 0) return false;
-  const { rollCall } = store.notes();
-  return awaitsGreeting(rollCall) && rollCall.seq === seq;
+  if (standing?.role !== 'leader' || standing.members.length === 1) return null;
+  if (greetedMembers(notices).length > 0) return null;
+  const { rollCall, copiedSeq } = store.notes();
+  if (awaitsGreeting(rollCall) && rollCall.seq === seq) return 'restore';
+  return copiedSeq === seq ? 'copy' : null;
 }
 
 /** Ends the guard `holding` for good. A published version needs no such note, because it has a higher number than the backup. */
 export function endHolding(store: GroveStore): void {
-  const { rollCall } = store.notes();
+  const { rollCall, copiedSeq } = store.notes();
   if (awaitsGreeting(rollCall)) store.keepNotes({ rollCall: { ...rollCall, isHoldingOver: true } });
+  if (copiedSeq != null) store.keepNotes({ copiedSeq: null });
 }
 
 /** Returns the function that hears each greeting. The first greeting by any member ends the guard `holding`, also across restarts. */
@@ -36,13 +45,12 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
     if (isDone) return;
     whenStoreFails(
       () => {
-        const { rollCall } = store.notes();
         // A former member can send a hello too, which must not end the guard.
-        if (awaitsGreeting(rollCall) && rollCall.counts[fingerprint] === undefined) return;
+        if (!store.inForce()?.payload.members.some(({ fp }) => fp === fingerprint)) return;
         endHolding(store);
         isDone = true;
       },
-      (detail) => log.warn('the first greeting after a restore could not be noted', { detail }),
+      (detail) => log.warn('the first greeting after a start could not be noted', { detail }),
     );
   };
 }

@@ -10,6 +10,7 @@ import {
   payloadView,
   secretsOf,
   shortHash,
+  signRecovery,
   type UndoneChanges,
   wrappedFor,
 } from '../../src/protocol/index.ts';
@@ -295,6 +296,133 @@ describe('after a takeover that missed changes of standbys', () => {
     expect(undoneOn(leader)).toMatchObject([
       { members_back: [{ label: 'gone' }], standbys_back: [], params: [] },
     ]);
+  });
+});
+
+describe('the version at which two sides parted', () => {
+  const shop = { fp: signerOf(8).fingerprint, label: 'shop' };
+
+  /** Node 1 leads, node 2 is its standby, and `gone` was invited after that. Nodes start again with their disks. */
+  async function withStandby() {
+    const directories = [1, 2, 3].map(() => grove.directory());
+    const options = (number: number) => ({ directory: directories[number - 1] ?? '' });
+    const [old, standby, member] = (await grove.formed(3, options)) as [TestNode, TestNode, TestNode];
+    await old.change({ kind: 'recovery-key', key: signerOf(7).publicKey });
+    await old.change({ kind: 'standby', add: true, fp: standby.fingerprint });
+    await old.change({ kind: 'invite', member: gone });
+    await old.set('debug', 'on');
+    grove.advance(5_000);
+    return { old, standby, member, start: (number: number) => grove.node(number, options(number)) };
+  }
+
+  async function count(leader: TestNode, versions: number): Promise<void> {
+    for (let number = 0; number < versions; number += 1) await leader.set('count', `${number}`, force);
+  }
+
+  // g[verify undone.named] g[verify terms.cut-off]
+  it('shows the removal that a cancelled takeover undoes', async () => {
+    const { old, standby, member, start } = await withStandby();
+    await Promise.all([old.stop(), member.stop()]);
+    await standby.change({ kind: 'take-over' }, force);
+    await standby.change({ kind: 'revoke', fp: gone.fp }, force);
+    await standby.change({ kind: 'settings', unset: [{ name: 'debug' }] }, force);
+    await standby.stop();
+    const leader = start(1);
+    await count(leader, 5);
+    const withdrawal = { kind: 'standby', add: false, fp: standby.fingerprint } as const;
+    for (const change of [withdrawal, { kind: 'no-standby' }, { kind: 'revoke', fp: withdrawal.fp }] as const)
+      expect(await leader.change(change)).toMatchObject({
+        reason: { details: { guards: [{ code: 'cut-off' }] } },
+      });
+    await leader.change(withdrawal, force);
+    start(2);
+    grove.advance(60_000);
+    expect(undoneOn(leader)).toMatchObject([{ members_back: [{ label: 'gone' }], params: ['debug'] }]);
+  });
+
+  // g[verify terms.set-aside]
+  it.each(['hand-over', 'recovery'])('is no old issue for a member that was off during a %s', async (how) => {
+    const { old, standby, member, start } = await withStandby();
+    await member.stop();
+    await count(old, 2);
+    const grant = signRecovery(
+      { groveId: old.context.standing?.groveId ?? '', recovery: 0, leaderFingerprint: standby.fingerprint },
+      signerOf(7),
+    );
+    const recovery = how === 'recovery' && { recovery: { number: 0, grant } };
+    await old.change({ kind: 'hand-over', fp: standby.fingerprint, ...recovery });
+    grove.advance(5_000);
+    const back = start(3);
+    grove.advance(60_000);
+    expect([back.context.standing?.leaderFingerprint, back.store.setAside(), undoneOn(standby)]).toEqual([
+      standby.fingerprint,
+      [],
+      [],
+    ]);
+  });
+
+  it('is the last one of the ended term, when a former leader takes the grove back', async () => {
+    const { old, standby, member, start } = await withStandby();
+    await standby.change({ kind: 'take-over' }, force);
+    await standby.set('debug', 'off', force);
+    grove.advance(5_000);
+    await member.stop();
+    await standby.set('debug', 'again', force);
+    grove.advance(5_000);
+    await old.change({ kind: 'take-over' }, force);
+    start(3);
+    grove.advance(60_000);
+    expect([old.state, undoneOn(old)]).toEqual([{ member: 'leading' }, []]);
+  });
+
+  // g[verify recovery.daily-versions]
+  it('stays in the history of the new leader, which names only what was lost', async () => {
+    const { old, standby, member, start } = await withStandby();
+    await Promise.all([standby.stop(), member.stop()]);
+    await old.set('lost', 'yes');
+    await old.stop();
+    const leader = start(2);
+    await leader.change({ kind: 'take-over' }, force);
+    await leader.change({ kind: 'invite', member: shop }, force);
+    await count(leader, 205);
+    await leader.stop();
+    grove.advance(40 * 24 * 60 * 60_000);
+    const later = start(2);
+    await count(later, 205);
+    start(1);
+    grove.advance(60_000);
+    expect(undoneOn(later)).toMatchObject([{ members_back: [], params: ['lost'] }]);
+  });
+
+  // g[verify undone.cannot-tell]
+  it.each([
+    ['names nothing', false, []],
+    ['names only the certain removal', true, [{ label: 'gone' }]],
+  ])('is unknown to a later leader, which says so and %s', async (_title, revokes, back) => {
+    const { old, standby, member, start } = await withStandby();
+    await member.stop();
+    await old.set('shared', 'old');
+    grove.advance(5_000);
+    await standby.stop();
+    await (revokes ? old.change({ kind: 'revoke', fp: gone.fp }) : old.set('lost', 'yes'));
+    await old.stop();
+    const between = start(2);
+    await between.change({ kind: 'take-over' }, force);
+    await between.change({ kind: 'invite', member: shop }, force);
+    await between.set('shared', 'new', force);
+    const leader = start(3);
+    grove.advance(60_000);
+    await between.change({ kind: 'hand-over', fp: leader.fingerprint }, force);
+    grove.advance(5_000);
+    start(1);
+    grove.advance(60_000);
+    expect(undoneOn(leader)).toMatchObject([{ is_base_unknown: true, members_back: back, params: [] }]);
+    const { message } = problemsOf(leader).find(({ code }) => code === 'changes-undone') ?? {};
+    expect(message).toContain('cannot tell');
+    expect(message).not.toMatch(/shop|shared/);
+    expect((await setSecret(leader)).ok).toBe(!revokes);
+    await dismiss(leader, undoneOn(leader)[0]?.hash ?? '');
+    expect(undoneOn(leader)).toEqual([]);
   });
 });
 

@@ -140,7 +140,9 @@ describe('for a person', () => {
     expect(await text('grove', 'revoke', other)).toBe(
       `revoked ${other.slice(0, 12)}: 1 member left, version 6\n`,
     );
-    expect(await text('keys', 'authorise', other, 'Ana')).toBe(`authorised Ana (${other.slice(0, 12)})\n`);
+    expect(await text('keys', 'authorise', other, 'Ana')).toBe(
+      `authorised Ana (${other.slice(0, 12)}) with the role admin\n`,
+    );
     expect(await text('keys', 'list')).toContain(`Ana    ${other.slice(0, 12)}  database`);
     expect(await text('keys', 'revoke', other)).toBe(`revoked ${other.slice(0, 12)}\n`);
     expect(await text('grove', 'leave', '--accept=leader-leaves')).toBe('left the grove\n');

@@ -1,5 +1,6 @@
 /** What a takeover, a restore and the rollback of an upgrade would lose, on real nodes. */
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { relayStateOf } from '../../actors/index.ts';
@@ -119,6 +120,111 @@ it('a restored leader that hears nobody says why it refuses changes and machines
   await office.run('take-over', '--recovery-key', key);
   expect(codesOf(office)).not.toContain('holding');
   await office.run('set', 'door', 'shut');
+});
+
+// g[verify leader.copied]
+describe('a leader whose directory', () => {
+  const guardsOf = async (node: OperatedNode) =>
+    (await node.json('set', 'door', 'ajar', '--dry-run')).guards ?? [];
+
+  it.each([
+    [
+      'into an empty one',
+      (copy: string, own: string) => {
+        rmSync(own, { recursive: true });
+        cpSync(copy, own, { recursive: true });
+      },
+    ],
+    ['over its own files', (copy: string, own: string) => void execFileSync('cp', ['-a', `${copy}/.`, own])],
+  ])('was copied back %s refuses changes until it has heard one member', async (_how, copyBack) => {
+    const [first, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+    const copy = join(temporaryDirectory(), 'copy');
+    await first.run('set', 'door', 'open');
+    await first.close();
+    cpSync(first.dataDir, copy, { recursive: true });
+    const second = await restarted(first);
+    await second.run('set', 'door', 'shut');
+    await expectToFollow(second, site);
+    await Promise.all([second.close(), site.close()]);
+    copyBack(copy, first.dataDir);
+
+    const office = await restarted(await restarted(second));
+    const guards = await guardsOf(office);
+    expect(guards).toMatchObject([{ code: 'holding', message: expect.stringContaining('a copy') }]);
+    expect(JSON.stringify([guards, office.control.status().problems])).not.toMatch(/restor/);
+    const back = await restarted(site);
+    await expectToFollow(back, office);
+    await back.close();
+    expect(await guardsOf(await restarted(office))).toEqual([]);
+  });
+
+  it('only got its modes again meets no guard, and neither does the copy of an only member', async () => {
+    const [office, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+    const [alone] = (await groveOf()) as [OperatedNode];
+    await Promise.all([office.close(), site.close(), alone.close()]);
+    chmodSync(join(office.dataDir, 'copy-mark'), 0o600);
+    const dataDir = join(temporaryDirectory(), 'copy');
+    cpSync(alone.dataDir, dataDir, { recursive: true });
+    for (const node of [await restarted(office), await operatedNode({ dataDir })])
+      expect(await guardsOf(node)).toEqual([]);
+  });
+});
+
+// g[verify terms.away]
+it('a hand-over is guarded while its member or another standby is off, and its repetition is not', async () => {
+  const [office, spare, next] = (await groveOf('spare', 'next')) as [
+    OperatedNode,
+    OperatedNode,
+    OperatedNode,
+  ];
+  await office.run('standby', 'add', 'spare');
+  await expectToFollow(office, spare, next);
+  await Promise.all([spare.close(), next.close()]);
+  const refused = await office.request('/grove/hand-over', { member: 'next' });
+  const { guards = [] } = refused.ok ? {} : (refused.reason.details as { guards?: { code: string }[] });
+  expect(guards.map(({ code }) => code).sort()).toEqual(['standby-away', 'successor-away']);
+  expect(payloadOf(office).now).toBeUndefined();
+  await office.run('hand-over', 'next', '--accept', 'standby-away,successor-away');
+  await office.run('hand-over', 'next');
+});
+
+// i[verify restore.keys] i[verify keys.confirm]
+it('the remote keys of a restored node wait until they are confirmed or authorised again', async () => {
+  const [lost] = (await groveOf()) as [OperatedNode];
+  const backup = join(temporaryDirectory(), 'backup');
+  const operators = await Promise.all(
+    ['ana', 'ben'].map(async (label) => {
+      const env = { HOME: temporaryDirectory(), XDG_STATE_HOME: temporaryDirectory() };
+      const [fingerprint = ''] =
+        /[0-9a-f]{64}/.exec((await ctl(['fingerprint', '--own'], { env })).stdout) ?? [];
+      await lost.run(
+        'keys',
+        'authorise',
+        fingerprint,
+        label,
+        '--role',
+        label === 'ana' ? 'publish' : 'admin',
+      );
+      return { env, fingerprint };
+    }),
+  );
+  await lost.run('backup', backup);
+  await lost.close();
+  await lost.run('restore', backup, '--replace');
+  const office = await restarted(lost);
+  const remote = ['--host', office.listening[0] ?? '', '--fingerprint', office.fingerprint];
+  const attempts = (...words: readonly string[]) =>
+    Promise.all(operators.map(({ env }) => ctl([...remote, ...words], { env })));
+  const working = async () => (await attempts('set', 'door', 'open')).map(({ exitCode }) => exitCode === 0);
+
+  for (const { stderr } of await attempts('keys', 'confirm')) expect(stderr).toContain('was restored');
+  expect(await working()).toEqual([false, false]);
+  expect(await office.run('keys', 'authorise', operators[0]?.fingerprint ?? '', 'ana')).toContain(
+    'role publish',
+  );
+  expect(await working()).toEqual([true, false]);
+  await office.run('keys', 'confirm');
+  expect(await working()).toEqual([true, true]);
 });
 
 // g[verify removal.told-alone]

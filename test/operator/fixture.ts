@@ -177,6 +177,7 @@ export function controlOf(
     ...control,
     execute: timed(control.execute),
     isHeardSoon: timed(control.isHeardSoon),
+    stillAway: timed(control.stillAway),
     ...(changes && { changes: { ...changes, retried: timed(changes.retried) } }),
     ...(control.diagnose && { diagnose: timed(control.diagnose) }),
     apps: { ...apps, ask: timed(apps.ask), diff: timed(apps.diff), preview: timed(apps.preview) },

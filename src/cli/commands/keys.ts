@@ -84,9 +84,10 @@ async function authorise(
     throw usageError('give a label for a new key, or --role to change the role of a known key');
   const { fingerprint, label } =
     given === undefined ? await knownKey(request, name) : { fingerprint: name, label: given };
-  output.result(await request('/keys/authorise', { fingerprint, label, role }));
-  const withRole = role === undefined ? '' : ` with the role ${role}`;
-  output.line(`authorised ${safe(plainLabel(label))} (${short(fingerprint)})${withRole}`);
+  const answer = await request('/keys/authorise', { fingerprint, label, role });
+  output.result(answer);
+  const withRole = `with the role ${safe(answer.role ?? 'admin')}`;
+  output.line(`authorised ${safe(plainLabel(label))} (${short(fingerprint)}) ${withRole}`);
   if (given !== undefined && !output.json)
     output.note(`the key's owner reaches this node after:\n  ${await accessLine(context)}`);
 }

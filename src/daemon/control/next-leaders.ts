@@ -1,10 +1,11 @@
-/** Who could lead next: the keys that can still take the grove, and whether a candidate has ever been heard. */
+/** Who could lead next: the keys that can still take the grove, and whether a candidate is heard. */
+import { verdictsOf } from '../../../actors/index.ts';
 import type { LeadingKey } from '../../operator/control.ts';
 import type { GroveStore } from '../../ports/index.ts';
 import { type GrantedLine, grantedLines, leadingRights, payloadView } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
-import { currentPayload, knownAddresses, knownReports } from './grove-view.ts';
+import { connectedPeers, currentPayload, knownAddresses, knownReports } from './grove-view.ts';
 
 // g[impl removal.keys-that-lead]
 export function leadingKeys(parts: ControlSources): readonly LeadingKey[] {
@@ -54,16 +55,34 @@ const lookEveryMs = 50;
 
 // g[impl terms.heard]
 /** `grove join` can answer on the member before its first link is made. */
-export async function isHeardSoon(
+export function isHeardSoon(
   parts: ControlSources,
   fingerprint: string,
   { byReport = false } = {},
 ): Promise<boolean> {
-  const isHeard = () =>
-    byReport ? knownReports(parts).known.get(fingerprint) !== undefined : wasHeard(parts, fingerprint);
-  for (let waitedMs = 0; !isHeard(); waitedMs += lookEveryMs) {
+  return isTrueSoon(parts, () =>
+    byReport ? knownReports(parts).known.get(fingerprint) !== undefined : wasHeard(parts, fingerprint),
+  );
+}
+
+// g[impl terms.away]
+/** A leader that has just started needs a moment for its links. Without any link, the stored reports prove nothing. */
+export async function stillAway(parts: ControlSources, fingerprints: readonly string[]) {
+  const away = () =>
+    (verdictsOf(parts.system, parts.clock)?.members ?? []).filter(
+      ({ fp, verdict: { state } }) =>
+        fingerprints.includes(fp) &&
+        wasHeard(parts, fp) &&
+        (['off', 'silent', 'unknown'].includes(state) || connectedPeers(parts).size === 0),
+    );
+  if (await isTrueSoon(parts, () => away().length === 0)) return [];
+  return away().map(({ fp, label }) => ({ fingerprint: fp, label }));
+}
+
+async function isTrueSoon({ clock }: ControlSources, isTrue: () => boolean): Promise<boolean> {
+  for (let waitedMs = 0; !isTrue(); waitedMs += lookEveryMs) {
     if (waitedMs >= firstLinkWithinMs) return false;
-    await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
+    await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), lookEveryMs));
   }
   return true;
 }

@@ -27,7 +27,7 @@ import {
   recordOf,
 } from '../../../src/store/index.ts';
 import { migrationsDirectory } from '../../../src/store/migrate.ts';
-import { NodeClock, type NodeOptions, rollout, TestGrove, type TestNode } from '../test-grove.ts';
+import { NodeClock, type NodeOptions, problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 
 const minute = 60_000;
@@ -393,12 +393,20 @@ describe('the first run of a restored app', () => {
     await restore({ forMs: 0 });
   });
 
-  it('waits ten seconds for a greeting, also if the definition is applied again', async () => {
+  it('waits for a peer, also after a restart or another request, and `status` names the way to start it', async () => {
+    grove.advance(60 * minute);
+    await interruptions['a restart']();
     await site.askApp('shop', { what: 'apply', definition: anyTime });
-    grove.advance(9_000);
+    await site.askApp('shop', { what: 'unmap', appParam: 'motto' });
+    await site.askApp('shop', { what: 'set', name: 'motto', value: '!' });
+    grove.advance(minute);
     expect(runs).toEqual([]);
-    grove.advance(3_000);
-    expect(runs).toEqual(['1']);
+    const problem = () => problemsOf(site).find(({ code }) => code === 'app-awaits-peer');
+    expect(problem()?.message).toContain('apps run shop');
+    await site.askApp('shop', { what: 'run' });
+    expect(problem()).toBeUndefined();
+    grove.advance(minute);
+    expect([runs, site.store.apps.app('shop')?.restored]).toEqual([['1!'], undefined]);
   });
 
   it('waits five minutes for the version of that greeting', () => {
@@ -411,4 +419,14 @@ describe('the first run of a restored app', () => {
     grove.advance(3_000);
     expect(runs).toEqual(['1']);
   });
+});
+
+// g[verify restore.waits]
+it('a restored app with `confirm.link` waits only ten seconds, because the machine may need it to reach a peer', async () => {
+  await live(['2'], { ...anyTime, confirm: { command: null, link: true, for_ms: 2_000, within_ms: 4_000 } });
+  await leader.stop();
+  await restore({ forMs: 9_000 });
+  expect(runs).toEqual([]);
+  grove.advance(2_000);
+  expect(runs).toEqual(['1']);
 });

@@ -1,0 +1,35 @@
+/**
+ * Notices that a leader's database is a copy, which may lack versions that the members have.
+ *
+ * Each start makes the empty file `copy-mark` anew, and notes its time of birth in the database. No program can copy that time. So a
+ * database that notes another time has been copied, either into a new directory or over the files of a later start. A `mv` within the
+ * file system or a `chown` changes nothing. A snapshot of the whole disk goes unnoticed.
+ */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { replaceFileDurably } from '../files/index.ts';
+import type { GroveStore } from '../ports/index.ts';
+import { createdMs } from '../protocol/index.ts';
+
+// g[impl leader.copied]
+/** Throws the errors of the file system and the store. */
+export function noteCopy(dataDir: string, store: GroveStore): void {
+  const path = join(dataDir, 'copy-mark');
+  const [{ copyMark }, held] = [store.notes(), store.inForce()];
+  if (held !== null && store.membership()?.role === 'leader') {
+    // A database without the note is a copy if its file is younger than its version, whose date has whole seconds.
+    const isCopy =
+      copyMark === undefined
+        ? statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(held.payload) + 1_000
+        : copyMark !== birthOf(path);
+    if (isCopy) store.keepNotes({ copiedSeq: held.payload.seq });
+  }
+  replaceFileDurably(path, new Uint8Array(), 0o600);
+  store.keepNotes({ copyMark: birthOf(path) });
+}
+
+/** Some file systems know only the time of the last change. */
+function birthOf(path: string): string {
+  const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
+  return String(stats?.birthtimeNs || stats?.ctimeNs);
+}
