@@ -103,3 +103,14 @@ describe('the diff of a file', () => {
     );
   });
 });
+
+it.each([
+  ['JSON of Python', String.raw`gr\u00fc\"n'<\\9`],
+  ['JSON of Go', String.raw`grü\"n'\u003c\\9`],
+  ['repr of Python', String.raw`grü"n\'<\\9`],
+  ['ascii of Python', String.raw`gr\xfc"n\'<\\9`],
+  ['bytes of Python', String.raw`gr\xc3\xbc"n\'<\\9`],
+  ['inspect of Node', String.raw`grü"n'<\\9`],
+])('hides a secret in the %s', (_program, printed) => {
+  expect(hideSecrets(`wrong: ${printed}`, [`grü"n'<\\9`])).toBe('wrong: [secret]');
+});

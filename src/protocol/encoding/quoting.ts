@@ -117,7 +117,28 @@ export function writtenForms(value: string): readonly string[] {
     // A helper that writes no quotes around a value escapes those in it.
     return form.ok ? [/^["']/.test(form.text) ? form.text.slice(1, -1) : form.text] : [];
   });
-  return [value, withCrlf(value), JSON.stringify(value).slice(1, -1), ...written];
+  return [value, withCrlf(value), ...printedForms(value), ...written];
+}
+
+/** As programs print a text in an error: the JSON of Node, Python and Go, `repr`, `ascii` and bytes of Python, and `inspect` of Node. */
+function printedForms(value: string): readonly string[] {
+  if (/^[\w .,:;=+/@-]*$/.test(value)) return [];
+  const json = JSON.stringify(value).slice(1, -1);
+  const hex = (code: number, letter: string, digits: number) =>
+    `\\${letter}${code.toString(16).padStart(digits, '0')}`;
+  const bytes = (found: string) =>
+    [...new TextEncoder().encode(found)].map((byte) => hex(byte, 'x', 2)).join('');
+  const ascii = (found: string) => {
+    const code = found.codePointAt(0) ?? 0;
+    return code < 0x100 ? hex(code, 'x', 2) : code < 0x10000 ? hex(code, 'u', 4) : hex(code, 'U', 8);
+  };
+  const bare = json.replace(/\\(.)/g, (whole, letter) => (letter === '"' ? letter : whole));
+  const literals = [bare, bare.replaceAll("'", "\\'")];
+  return [
+    json,
+    ...[/[\u007f-\uffff]/g, /[&<>\u2028\u2029]/g].map((pattern) => json.replace(pattern, unicodeEscape)),
+    ...literals.flatMap((text) => [text, ...[bytes, ascii].map((spell) => text.replace(/[^ -~]/gu, spell))]),
+  ];
 }
 
 function percentEscape(character: string): string {
