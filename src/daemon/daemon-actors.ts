@@ -1,6 +1,12 @@
 /** The table of the daemon's own actors. The supervisor starts each, and replaces one that throws. */
 import type { AnyActorRef } from 'xstate';
-import { type DaemonActors, type GroveSystem, supervise, whenStoreFails } from '../../actors/index.ts';
+import {
+  type DaemonActors,
+  type GroveSystem,
+  revokedListed,
+  supervise,
+  whenStoreFails,
+} from '../../actors/index.ts';
 import { failingDaemonActors } from '../../machines/index.ts';
 import type { ChildName } from '../../machines/supervisor/supervisor-context.ts';
 import type { NodeControl, Problem } from '../operator/index.ts';
@@ -15,6 +21,7 @@ import { apart } from './library/apart.ts';
 import type { WarnProgram } from './library/warn-program.ts';
 import type { NodeLog } from './log.ts';
 import { type NotifyOptions, notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
+import { openSecrets } from './problems/open-secrets.ts';
 import { foreignTokenProblems, provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
 import type { SystemApps } from './system-apps.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
@@ -65,6 +72,16 @@ export function daemonActors(
     dpkgWatch: {
       logic: helper !== undefined && dpkgWatchActor(systemApps.dpkg, clock, system.reportFacts),
       problems: () => systemApps.dpkg.problems(),
+    },
+    openSecrets: { logic: false, problems: () => openSecrets(store) },
+    revokedListed: {
+      logic: false,
+      problems: () => {
+        const notes = store.notes();
+        const held = notes.membersBack && control.version();
+        const labels = held?.ok ? revokedListed(notes, held.value).map(({ label }) => label) : [];
+        return labels.length === 0 ? [] : [problemOf('revoked-listed', labels)];
+      },
     },
     notifier: {
       logic: provideNotifier({ system, control, store, clock, log }, { notify, notifyAfter }),

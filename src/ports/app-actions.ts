@@ -17,6 +17,8 @@ export interface ActionFailure {
     | 'value'
     /** A file is missing, closed to us, too large, or not a plain file. */
     | 'file'
+    /** Every user could read a file that must be private. Another try does not help. */
+    | 'mode'
     /** The pid file holds no process number. */
     | 'bad_pid'
     /** The process does not exist, or the process id now belongs to another program. */

@@ -1,7 +1,6 @@
 /** Plain values that look like passwords: a file is often applied by a CI job, whose log more people read than the grove. */
 
-import { secretIn, secretWarnings } from '../text/index.ts';
-import { isChosen } from './choose-secrets.ts';
+import { secretIn } from '../text/index.ts';
 
 interface ValueChange {
   readonly change: string;
@@ -28,15 +27,4 @@ export function withoutSecretLooks<Change extends ValueChange>(
       ? { ...change, old_value: emptied(old_value), new_value: emptied(new_value), hidden: true }
       : change;
   });
-}
-
-/** One warning for each param that gets such a value, unless the operator named it as `plain`. */
-export function changeWarnings(
-  changes: readonly ValueChange[],
-  plain: readonly string[] = [],
-): readonly string[] {
-  const warnings = changes.flatMap(({ name = '', new_value }) =>
-    typeof new_value === 'string' && !isChosen(name, plain) ? secretWarnings(name, new_value) : [],
-  );
-  return [...new Set(warnings)];
 }

@@ -1,7 +1,7 @@
 /** Reads the params file in its three forms, and makes a request of it. */
 
 export { choicesProblem, type SecretChoices } from './choose-secrets.ts';
-export { changeWarnings, type ShownChange, withoutSecretLooks } from './discreet-changes.ts';
+export { type ShownChange, withoutSecretLooks } from './discreet-changes.ts';
 export { parseSettingsFile } from './parse-settings-file.ts';
 export {
   emptyFileProblem,

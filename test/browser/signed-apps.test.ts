@@ -50,7 +50,7 @@ it('asks before it publishes a value that a signed app will refuse', async ({ pl
   await dialog.getByRole('button', { name: 'Publish', exact: true }).click();
   await dialog.getByText('shop on office: port will refuse the value of port').waitFor();
   expect((await leader.ctl('get', 'port')).stdout).toBe('80\n');
-  await dialog.getByRole('button', { name: 'Publish anyway' }).click();
+  await dialog.getByRole('button', { name: 'Publish this value' }).click();
   await dialog.waitFor({ state: 'detached' });
   expect((await leader.ctl('get', 'port')).stdout).toBe('eighty\n');
 });
@@ -147,8 +147,7 @@ it('shows the risks of a rollback, and drops a `keep` only past its guard', asyn
   const dialog = page.getByRole('dialog');
   await dialog.getByText('no longer has /data/').waitFor();
   await dialog.getByRole('button', { name: 'Roll back', exact: true }).click();
-  await dialog.getByRole('button', { name: 'Publish anyway' }).click();
-  const accept = dialog.getByRole('button', { name: 'Roll back anyway' });
+  const accept = dialog.getByRole('button', { name: 'Publish anyway' });
   await accept.waitFor();
   expect((await leader.ctl('get', 'app-shop', '--on', 'sites')).stdout).toContain('keep');
   await accept.click();

@@ -326,19 +326,16 @@ describe('grove param set', () => {
   });
 
   // i[verify ctl.secret-warning]
-  it('warns about a value that looks like a secret, and sets it', async () => {
+  it('refuses a value that looks like a secret until plain text is chosen, and an empty secret', async () => {
     await lead();
-    const { exitCode, stdout, stderr } = await run(['grove', 'param', 'set', 'smtp-password', 'hunter2']);
-    expect([exitCode, stdout]).toEqual([0, expect.stringContaining('set smtp-password')]);
-    expect(stderr).toContain(
-      'warning: smtp-password looks like a secret, by its name smtp-password, but every member can read it',
-    );
+    const { exitCode, stderr } = await run(['set', 'smtp-password', 'hunter2']);
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('--kind password')]);
     expect(stderr).not.toContain('hunter2');
-    const answer = await json('grove', 'param', 'set', 'smtp-password', 'hunter3');
-    expect(answer).toMatchObject({ warnings: [expect.stringContaining('looks like a secret')] });
-    expect(await json('grove', 'param', 'set', 'greeting', 'hunter2')).not.toHaveProperty('warnings');
-    const empty = await run(['grove', 'param', 'set', 'db-password', '--kind', 'password', '']);
-    expect([empty.exitCode, empty.stderr]).toEqual([0, 'warning: the value of db-password is empty\n']);
+    for (const words of [['', '--kind=text'], ['hunter2', '--kind=text'], ['hunter3']])
+      expect(await json('set', 'smtp-password', ...words)).not.toHaveProperty('warnings');
+    expect((await run(['set', 'smtp-password', 'smtp://ana:hunter4@mail'])).exitCode).toBe(1);
+    const empty = await run(['set', 'db-password', '--kind', 'password', '']);
+    expect([empty.exitCode, empty.stderr]).toEqual([1, expect.stringContaining('db-password is empty')]);
   });
 
   // i[verify ctl.param-input]

@@ -78,7 +78,7 @@ it('found-again --keep-leader lists those leaders, and gives none of them a key'
   expect(secrets.map(({ readers }) => readers)).toEqual(Array(3).fill([founder.fingerprint]));
 });
 
-// g[verify membership.back-named] i[verify grove.recovery-answer]
+// g[verify membership.back-named] g[verify membership.back-guarded] i[verify grove.recovery-answer]
 it('found-again names a revoked member that an earlier version brings back', async () => {
   const [office, founder] = (await groveOf('clinic-1', 'clinic-2')) as Four;
   const trusted = await spread(office, founder);
@@ -87,6 +87,10 @@ it('found-again names a revoked member that an earlier version brings back', asy
   const printed = await founder.run('grove', 'found-again', '--accept=leader-heard', '--from', trusted);
   expect(printed).toContain('members again: clinic-2\n');
   expect(printed).toContain('before you set a secret: seedling-ctl revoke MEMBER');
+  const secret = ['set', 'door', 'sesame', '--kind=password', '--for-all'];
+  await expect(founder.run(...secret)).rejects.toThrow(/revoked clinic-2.*--accept revoked-listed/);
+  await founder.run('revoke', 'clinic-2');
+  await founder.run(...secret);
 });
 
 // g[verify membership.back-named] i[verify grove.join]
@@ -111,6 +115,11 @@ it('join --instead names a revoked member that the founder of the new grove stil
   expect(await scripted.json('grove', 'join', '--instead', invite)).toMatchObject({
     members_back: [{ fingerprint: revoked.fingerprint, label: 'gone' }],
   });
+  const secret = ['set', 'door', 'sesame', '--kind=password', '--for-all'];
+  await expect.poll(() => founder.run('status')).toContain('knew a member of this grove as revoked');
+  await expect(founder.run(...secret)).rejects.toThrow('--accept revoked-listed');
+  await founder.run(...secret, '--accept=revoked-listed');
+  await founder.run(...secret.with(2, 'other'));
 });
 
 // g[verify secret.carried] g[verify secret.keeps-readers]

@@ -228,6 +228,31 @@ it.runIf(mayMount)('a file on FAT with the right content needs no write, whateve
   ]);
 });
 
+// i[verify app.open-secret]
+it.runIf(mayMount)(
+  'FAT takes no new private file, and no first secret that is meant to be private',
+  async () => {
+    const { actions, request } = open();
+    const directory = temporaryDirectory();
+    await bindDirectory(join(directory, 'card'), join(directory, 'boot'), likeFat);
+    writeFileSync(join(directory, 'boot/old'), 'text');
+    const write = (name: string, mode: string) => {
+      const { render, ...rest } = request(join(directory, 'boot', name), '{{door}}', null);
+      const wanted = {
+        ...rest,
+        render: { ...render, mode },
+        values: { door: 'sesame' },
+        secretNames: ['door'],
+      };
+      return new Promise((resolve) => actions.renderFile(wanted, resolve));
+    };
+    for (const name of ['new', 'old'])
+      expect(await write(name, '600')).toMatchObject({ failure: { kind: 'mode' } });
+    expect(readdirSync(join(directory, 'card'))).toEqual(['old']);
+    expect(await write('new', '644')).toMatchObject({ ok: true });
+  },
+);
+
 // i[verify app.mode-not-kept]
 it.runIf(mayMount)(
   'files and directories are written on a FAT of another owner, which refuses chmod',

@@ -65,7 +65,7 @@ it('names a release by its commit, and marks uncommitted changes of its own file
       stdio: 'pipe',
     });
   const message = async (...more: string[]) => {
-    await deploy(...more);
+    await deploy('--accept=stale-checkout', ...more);
     return (await node.control.releases?.('shop'))?.[0]?.message;
   };
   git('init');
@@ -94,11 +94,13 @@ it('names a release by its commit, and marks uncommitted changes of its own file
 });
 
 // i[verify app.root-migration]
-it("warns of a migrate that would run another owner's code as root, and deploys", async () => {
+it("stops at a migrate that would run another owner's code as root, unless that is signed already", async () => {
   write(
     'shop.yaml',
     `${definition.replace('exclude', 'owner: www-data, exclude')}migrate: [npm, run, migrate]\n`,
   );
+  await expect(deploy()).rejects.toThrow(/user: www-data.*doubtful-source/);
+  await ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'), '--accept=doubtful-source');
   const { seq, signing } = await deploy();
   expect([seq, signing.warnings]).toEqual([expect.any(Number), [expect.stringContaining('user: www-data}')]]);
 });
@@ -113,12 +115,13 @@ async function fallBehind(): Promise<void> {
 }
 
 // i[verify deploy.stale]
-it('warns a stale clone of the release that it replaces, and only names that without a signed file', async () => {
+it('stops a stale clone at the release that it replaces, and only names that without a signed file', async () => {
   await fallBehind();
   expect(await deploy('--dry-run')).not.toHaveProperty('warnings');
   write('conf', 'three');
   const replaces = [expect.stringContaining('this replaces release 5 "second"')];
   expect((await deploy('--dry-run')).warnings).toEqual(replaces);
+  await expect(deploy('--yes')).rejects.toThrow('--accept stale-checkout');
   rmSync(at('shop.yaml.signed'));
   const { warnings, notes } = await deploy('--dry-run');
   expect([warnings, notes]).toEqual([undefined, replaces]);
@@ -129,7 +132,7 @@ it('warns a stale clone whose release the history no longer has', async () => {
   const signed = readFileSync(at('shop.yaml.signed'), 'utf8');
   for (let count = 0; count < 11; count += 1) {
     write('conf', String(count));
-    await deploy();
+    await deploy('--accept=stale-checkout');
   }
   write('shop.yaml.signed', signed);
   for (let count = 0; count <= historyVersionsMax; count += 1) await node.own.set('motd', String(count));
@@ -159,36 +162,44 @@ it('warns of a newer release at another place without asking, and later names it
 });
 
 // i[verify deploy.overtaken]
-it.each([
-  ['n', 'first'],
-  ['y', 'mine'],
-])(
-  'asks again after a colleague has changed the release, and %s leaves the release %s',
-  async (answer, left) => {
-    await deploy('--message', 'first');
-    write('conf', 'two');
-    await deploy('--message', 'second');
-    write('conf', 'three');
-    const signed = readFileSync(at('shop.yaml.signed'), 'utf8');
-    const stdin = new PassThrough();
-    const onStderr = async (text: string) => {
-      if (text.endsWith('warning? [y/N] ')) stdin.write(`${answer}\n`);
-      if (!text.endsWith('definition? [y/N] ')) return;
-      await ask('undo');
-      stdin.write('y\n');
-    };
-    expect((await atTerminal('sites', { stdin, onStderr })).stderr).toContain(
-      'now replaces release 4 "first"',
-    );
-    expect((await node.control.releases?.('shop'))?.find(({ places }) => places.length > 0)?.message).toBe(
-      left,
-    );
-    expect(readFileSync(at('shop.yaml.signed'), 'utf8') === signed).toBe(answer === 'n');
-  },
-);
+it('stops if a colleague changes the release meanwhile, and takes its signature back', async () => {
+  await deploy('--message', 'first');
+  write('conf', 'two');
+  await deploy('--message', 'second');
+  write('conf', 'three');
+  const signed = readFileSync(at('shop.yaml.signed'), 'utf8');
+  const stdin = new PassThrough();
+  const onStderr = async (text: string) => {
+    if (!text.endsWith('definition? [y/N] ')) return;
+    await ask('undo');
+    stdin.write('y\n');
+  };
+  expect((await atTerminal('sites', { stdin, onStderr })).stderr).toMatch(
+    /now replaces release 4 "first".*stale-checkout/s,
+  );
+  expect((await node.control.releases?.('shop'))?.find(({ places }) => places.length > 0)?.message).toBe(
+    'first',
+  );
+  expect(readFileSync(at('shop.yaml.signed'), 'utf8')).toBe(signed);
+});
+
+// i[verify deploy.stale]
+it("a params job stops at a colleague's release that its checkout lacks, and goes on after a revert", async () => {
+  const set = { 'app-shop': { kind: 'app', file: 'shop.yaml' } };
+  write('settings.json', JSON.stringify({ groups: { sites: { members: ['site'], set } } }));
+  await deploy();
+  shell(
+    'git init -b main; git add .; git commit -m one; git switch -c fix; echo two >conf; git commit -am fix',
+  );
+  await deploy();
+  shell('git commit -am signed; git switch main');
+  await expect(ask('apply', at('settings.json'))).rejects.toThrow('--accept stale-checkout');
+  shell('git merge fix; git revert --no-edit HEAD HEAD~1');
+  expect((await ask('apply', at('settings.json'))).changes).toHaveLength(1);
+});
 
 // i[verify sources.doubts]
-it('stops at a new directory of ./ that git does not track, and only warns without an earlier list', async () => {
+it('stops at a new directory of ./ that git does not track, also at the first deploy and without a list', async () => {
   const project = (exclude = '') =>
     write(
       'shop.yaml',
@@ -202,10 +213,18 @@ it('stops at a new directory of ./ that git does not track, and only warns witho
   );
   await expect(deploy()).rejects.toThrow(/has backups\/, secrets\/, which .*doubtful-source/);
   rmSync(at('shop.yaml.signed.files'));
-  const [warning] = (await deploy('--dry-run')).signing.warnings;
+  await expect(deploy()).rejects.toThrow('has backups/, secrets/');
+  const [warning] = (await deploy('--dry-run', '--accept=doubtful-source')).signing.warnings;
   project(`, ${/`(exclude.*)`/.exec(warning)?.[1]}`);
   expect((await deploy()).signing.warnings).toBeUndefined();
   expect(readFileSync(at('shop.yaml.signed.files'), 'utf8')).not.toMatch(/secrets|backups/);
+  await ask('unset', 'app-shop', '--on', 'sites');
+  shell('rm shop.yaml.signed*');
+  project();
+  await expect(deploy()).rejects.toThrow('has backups/, secrets/');
+  await deploy('--accept=doubtful-source');
+  shell('rm shop.yaml.signed*; echo built >secrets/a/b');
+  expect((await deploy()).signing.warnings).toBeUndefined();
 });
 
 it('compares with the release that a member inherits, without fetching the whole version', async () => {
@@ -236,7 +255,7 @@ it('warns when a params file takes back a release or ends an app, but not when t
   const set = { 'app-shop': { kind: 'app', file: 'shop.yaml' } };
   const warningsOf = async (file: object, ...flags: string[]) => {
     write('settings.json', JSON.stringify(file));
-    return (await ask('apply', at('settings.json'), '--prune', '--accept=holding', ...flags)).warnings;
+    return (await ask('apply', at('settings.json'), '--prune', ...flags)).warnings;
   };
   await fallBehind();
   write('conf', 'one');
@@ -249,6 +268,11 @@ it('warns when a params file takes back a release or ends an app, but not when t
     expect(await warningsOf({ groups: { sites } }, '--dry-run')).toContainEqual(
       expect.stringContaining('ends the app shop on site'),
     );
+  for (const flags of [[], ['--try-on', '1']])
+    await expect(warningsOf({ groups: { sites: { members: [], set } } }, ...flags)).rejects.toThrow(
+      '--accept ended-app',
+    );
+  expect(await warningsOf({ groups: { sites: { members: ['site'] } } })).toHaveLength(1);
 });
 
 // i[verify sources.doubts]
@@ -257,7 +281,7 @@ it('warns that a release moves the published target, also if that release is sig
   write('shop.yaml', keeping);
   await deploy();
   write('shop.yaml', keeping.replace('/srv/shop/', '/opt/shop/'));
-  await ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'));
+  await ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'), '--accept=doubtful-source');
   const { signing } = await deploy('--dry-run');
   expect(signing.warnings).toEqual([expect.stringContaining('would stay in /srv/shop/')]);
 });
@@ -280,15 +304,19 @@ it.each([
     true,
   ],
 ])('asks git about a checkout that %s, whatever its signed file says', async (_title, script, isWarned) => {
-  const warns = async () => /pull first/.test((await deploy('--dry-run')).warnings);
+  const warns = async (...more: string[]) => /pull first/.test((await deploy('--dry-run', ...more)).warnings);
   shell('git init -b main; git add .; git commit -m one');
   await deploy();
   shell('git add .; git commit -m signed; git switch -c job; echo two >conf; git commit -am two');
   await deploy();
   shell(`cp shop.yaml.signed ..; git switch -f main; echo 3 >shop/page; git commit -am three; ${script}`);
   expect(await warns()).toBe(isWarned);
+  // A job may replace its own release of another branch, but not a colleague's.
   shell('rm shop.yaml.signed');
-  expect(await warns()).toBe(isWarned);
+  expect([await warns(), await warns('--key', makeSigningKey(laptop.path, 'ben').file)]).toEqual([
+    false,
+    isWarned,
+  ]);
   shell('cp ../shop.yaml.signed .');
   expect(await warns()).toBe(false);
 });
@@ -299,13 +327,14 @@ it('counts every commit of a release, and tells empty commits apart', async () =
     git commit --allow-empty -m rebuild; echo two >shop/logo; git commit -am logo`);
   await deploy();
   shell('rm shop.yaml.signed*; git switch main; echo 3 >shop/page; git commit -am three');
+  const ben = makeSigningKey(laptop.path, 'ben').file;
   for (const [script, isWarned] of [
     ['git cherry-pick job', true],
     ['git cherry-pick job~2; git commit --allow-empty -m unrelated', true],
     ['git cherry-pick --allow-empty job~1', false],
   ] as const) {
     shell(script);
-    expect(/pull first/.test((await deploy('--dry-run')).warnings), script).toBe(isWarned);
+    expect(/pull first/.test((await deploy('--dry-run', '--key', ben)).warnings), script).toBe(isWarned);
   }
 });
 
@@ -338,7 +367,7 @@ it("has the release in HEAD's signed file, although its commit is unknown and a 
   shell('git init; git add .; git commit -m signed; echo two >conf');
   await deployOn('site');
   expect((await deploy('--dry-run')).notes).toContainEqual(expect.stringContaining('this replaces release'));
-  shell('git rm --cached shop.yaml.signed; git commit -m unsigned');
+  shell('git rm --cached shop.yaml.signed; git commit --amend -m unsigned');
   expect((await deploy('--dry-run')).warnings).toContainEqual(expect.stringContaining('pull first'));
 });
 
@@ -354,13 +383,14 @@ it.each([
   expect((await deploy('--dry-run')).warnings).toEqual([expect.stringContaining('is newer')]);
   shell('rm shop.yaml.signed');
   expect(await deploy('--dry-run')).not.toHaveProperty('warnings');
+  await expect(deploy('--key', makeSigningKey(laptop.path, 'ben').file)).rejects.toThrow('stale-checkout');
 });
 
 // i[verify sources.doubts]
 it.each([
   ['lib/', 'git submodule deinit -f shop/lib'],
   ['lib/inner/', 'git -C shop/lib submodule deinit -f inner'],
-])('stops at the missing submodule %s, and only warns without an earlier list', async (name, script) => {
+])('stops at the missing submodule %s, also without an earlier list', async (name, script) => {
   const excluding = (more: string) => write('shop.yaml', definition.replace('notes', `.git${more}`));
   excluding('');
   shell(`for name in inner lib; do git init ../$name; (cd ../$name; touch code
@@ -384,7 +414,7 @@ it.each([
     );
   }
   excluding('');
-  expect(await deploy()).toHaveProperty('seq');
+  await expect(deploy()).rejects.toThrow('doubtful-source');
 });
 
 const withoutGit = definition.replace('notes', '.git');
@@ -413,7 +443,7 @@ it.each([
   expect(await doubted()).toBeUndefined();
   write('shop.yaml', withoutGit);
   shell('rm shop.yaml.signed*');
-  const { warnings } = (await deploy('--dry-run')).signing;
+  const warnings = await doubted();
   expect(warnings).toEqual([expect.stringContaining(words)]);
   followAdvice(warnings[0]);
   shell('git submodule update --init');

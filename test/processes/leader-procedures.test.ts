@@ -244,7 +244,9 @@ describe('a stolen leader is ended', () => {
     await follow(office, stepsUnder('Prepare')[0]);
     await steal();
     const key = words['/media/stick/grove.key'] ?? '';
-    expect(await seven.ask('grove', 'take-over', '--recovery-key', key)).toMatchObject({
+    expect(
+      await seven.ask('grove', 'take-over', '--recovery-key', key, '--accept=leader-heard'),
+    ).toMatchObject({
       standbys: [],
       dropped_standbys: [{ label: 'accomplice' }],
       unreviewed: expect.arrayContaining([

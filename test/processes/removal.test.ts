@@ -65,7 +65,7 @@ it('a grove with a released member agrees on its leader after each removal and t
   await founder.ask('grove', 'recovery-key', 'create', key);
   await agreeOn(founder, standby, old);
 
-  await standby.ask('grove', 'take-over');
+  await standby.ask('grove', 'take-over', '--accept=leader-heard');
   await agreeOn(standby, founder, old);
   const { stdout } = await run(standby, 'revoke', founder.fingerprint);
   expect(stdout).toMatch(/can still take the grove as a former leader.*--recovery-key/);
@@ -73,7 +73,7 @@ it('a grove with a released member agrees on its leader after each removal and t
   await untilSo<Status>(founder, '/grove/status', ({ state }) => state === 'revoked');
   expect((await run(founder, 'take-over', '--accept=leader-heard')).stderr).toContain('--although-removed');
 
-  await founder.ask('grove', 'take-over', '--although-removed');
+  await founder.ask('grove', 'take-over', '--although-removed', '--accept=leader-heard');
   await agreeOn(founder, standby, old);
   await founder.ask('grove', 'hand-over', standby.fingerprint);
   await agreeOn(standby, founder, old);
@@ -91,7 +91,7 @@ it('a grove with a released member agrees on its leader after each removal and t
   const ended = await standby.ask('grove', 'revoke', founder.fingerprint, '--recovery-key', key);
   expect(ended).toMatchObject({ recovered: true });
   expect(ended).not.toHaveProperty('can_still_lead');
-  await run(founder, 'take-over', '--although-removed');
+  await run(founder, 'take-over', '--although-removed', '--accept=leader-heard');
   await standby.ask('grove', 'param', 'set', 'release', '2');
   await agreeOn(standby, old);
 });

@@ -6,6 +6,7 @@ import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { guardCodes } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import { makeSigningKey } from '../apps/signing-key.ts';
 import { variations } from '../long-run.ts';
@@ -50,6 +51,18 @@ describe('a grove of the released version', () => {
     place = createPlace();
   });
   afterEach(() => place.clear());
+
+  // i[verify guards.older-node]
+  it('lets a job name guards that its leader lacks, but no mistyped one', async () => {
+    const leader = await place.start('office', { program: unpackReleased(place.directory('released')) });
+    await leader.ask('init');
+    const accept = `--accept=${guardCodes.join()}`;
+    expect(await leader.ask('set', 'motd', 'hello', accept)).toMatchObject({ seq: 2 });
+    expect((await leader.ctl('set', 'motd', 'bye', `${accept},holdnig`)).stderr).toContain(
+      'did you mean holding',
+    );
+    await leader.ask('apps', 'create', 'till', '--param', 'port', accept);
+  });
 
   it.each(variations(leaderFirst, leaderLast))(
     'keeps its links and values when it is upgraded node by node, the %s',

@@ -23,8 +23,9 @@ it('a flat file seals and names what looks like a password, unless --secret and 
   expect((await apply(file)).stdout).toContain('nothing differs');
   expect((await apply(file, '--plain', 'PGPASSWORD')).exitCode).toBe(1);
   const changed = await apply('SMTP_PASS: hunter3');
-  expect(changed.stderr).toContain('stays plain text as in the grove. --secret smtp-pass');
+  expect(changed).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('add --secret smtp-pass') });
   expect(changed.stdout + changed.stderr).not.toContain('hunter');
+  await apply('SMTP_PASS: hunter3', '--plain', 'SMTP_PASS');
   expect(payloadOf(leader).params).toContainEqual({ name: 'smtp-pass', kind: 'text', value: 'hunter3' });
   await apply('SMTP_PASS: hunter4', '--secret', 'SMTP_PASS');
   expect(plainNames()).toEqual(['db-host', 'map-key']);
@@ -54,12 +55,43 @@ it('ciphertext, a placeholder and a pointer replace no password, and the refusal
 });
 
 // i[verify ctl.secret-warning]
-it('set at a terminal publishes a password as text only after a yes', async () => {
+it('a request without a kind publishes no password, and one with multiline no private key', async () => {
   const { leader, plainNames } = await startLeader();
-  const set = (stdin: string) =>
-    ctl(['--data-dir', leader.dataDir, 'set', 'wifi-psk', 'hunter2'], { stdin, terminal: true });
-  expect((await set('\n')).exitCode).toBe(1);
+  const value = '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n';
+  for (const [wanted, code] of [
+    [{ name: 'wifi-psk', value: 'hunter2' }, 'plain-secret'],
+    [{ name: 'site-tls', value, kind: 'multiline' }, 'private-key'],
+  ] as const) {
+    const refused = { reason: { details: { guards: [{ code }] } } };
+    expect(await leader.request('/grove/params/set', wanted)).toMatchObject(refused);
+    expect(await leader.request('/grove/params/apply', { set: [wanted] })).toMatchObject(refused);
+  }
   expect(plainNames()).toEqual([]);
-  await set('y\n');
-  expect(plainNames()).toEqual(['wifi-psk']);
+  await leader.request('/grove/params/set', { name: 'wifi-psk', value: 'hunter2', kind: 'text' });
+  await leader.run('set', 'site-tls', value, '--accept=private-key');
+  expect(plainNames()).toEqual(['site-tls', 'wifi-psk']);
+});
+
+// i[verify ctl.new-secret]
+it('in a grove with groups, only a new secret needs its readers named', async () => {
+  const { leader } = await startLeader();
+  await leader.run('set', 'old', 'hunter1', '--kind=password');
+  await leader.run('group', 'add', 'sites', leader.fingerprint);
+  await leader.run('set', 'old', 'hunter2');
+  await expect(leader.run('set', 'new', 'hunter3', '--kind=password')).rejects.toThrow('--for-all');
+  await leader.run('set', 'new', 'hunter3', '--kind=password', '--for-all');
+  expect(openedBy(leader)).toEqual(['hunter3', 'hunter2']);
+});
+
+// i[verify ctl.revert-secrets]
+it('a certificate does not go back without its key, but other values do', async () => {
+  const { leader } = await startLeader();
+  for (const text of ['one', 'two']) {
+    await leader.run('set', 'tls-key', text, '--kind=password');
+    for (const name of ['tls-cert', 'motd']) await leader.run('set', name, text);
+  }
+  await expect(leader.run('revert', '4')).rejects.toThrow('--accept split-pair');
+  await leader.run('revert', '4', 'motd');
+  await leader.run('revert', '4', '--secrets');
+  expect(openedBy(leader)).toEqual(['one']);
 });

@@ -103,7 +103,7 @@ it('--on sets, seals and prunes on its level only', async () => {
 });
 
 // i[verify settings.empty-required]
-it('the leader and the member warn of an empty value for a required param', async () => {
+it('an empty value for a required param needs consent, and the leader and the member then name it', async () => {
   const [leader, member] = (await groveOf('clinic')) as [OperatedNode, OperatedNode];
   await apply(leader, 'DB_HOST=db\nNOTE=x');
   const stdin =
@@ -112,12 +112,15 @@ it('the leader and the member warn of an empty value for a required param', asyn
   const eventually = (read: () => Promise<string>) => expect.poll(read, { interval: 200 });
   const warning = 'db-host is empty, and is required by an app on clinic';
   await eventually(() => leader.run('set', 'db-host', '', '--dry-run')).toContain(warning);
-  const { stderr } = await apply(leader, 'DB_HOST=\nNOTE=');
+  await expect(leader.run('unset', 'db-host')).rejects.toThrow('--accept required-value');
+  expect((await apply(leader, 'DB_HOST=\nNOTE=')).exitCode).toBe(1);
+  const { stderr } = await apply(leader, 'DB_HOST=\nNOTE=', '--accept=required-value');
   expect(stderr).toContain(warning);
   expect(stderr).not.toContain('note is empty, and is required');
   await eventually(() => leader.run('status')).toContain(warning);
   await eventually(() => member.run('status')).toContain('host is empty, and is required by shop');
-  expect(await member.run('apps', 'param', 'set', 'shop', 'own', '')).toContain('own is empty');
+  await expect(member.run('apps', 'param', 'set', 'shop', 'own', '')).rejects.toThrow('required-value');
+  await member.run('apps', 'param', 'set', 'shop', 'own', '', '--accept=required-value');
   await apply(leader, 'DB_HOST=db', '--on', 'clinic');
   expect(await leader.run('status')).not.toContain(warning);
 });

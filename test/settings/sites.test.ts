@@ -82,12 +82,12 @@ it('publishes the values and groups of a table, and no column of a secret', asyn
 
   const secret = 'label,wifi-password\nnelson,hunter2';
   const warned = await applyTable(secret, '--dry-run');
-  expect(warned).toMatchObject(ended(0, 'wifi-password looks like a secret'));
+  expect(warned).toMatchObject(ended(1, 'wifi-password looks like a secret'));
   expect(JSON.stringify(warned)).not.toContain('hunter2');
   expect(await ctl(['check', '-'], { stdin: `members: ${path}` })).toMatchObject(
     ended(1, 'looks like a secret'),
   );
-  await leader.run('set', 'wifi-password', 'other', '--kind', 'password');
+  await leader.run('set', 'wifi-password', 'other', '--kind', 'password', '--for-all');
   expect(await applyTable(secret)).toMatchObject(ended(1, 'sites.csv:2: wifi-password is a secret'));
 });
 

@@ -27,7 +27,7 @@ export interface Finding {
   /** The labels of the first 20 members concerned. */
   readonly members?: readonly string[];
   readonly members_count?: number;
-  /** A risk of going back, about which a terminal asks. `kept-data` is also the guard that stops a rollback. */
+  /** A risk of going back. `kept-data` is also the guard that stops the change. */
   readonly risk?: 'kept-data' | 'other';
   /** A sentence to show unchanged. It never holds a value. */
   readonly message: string;

@@ -16,6 +16,7 @@ import {
 import type { Json } from '../../protocol/types.ts';
 import { fleetStateWord } from '../../text/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
+import { type AcceptOptions, acceptOption } from '../accept-options.ts';
 import type { SourceAnswer } from '../answer-types.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
@@ -77,6 +78,7 @@ function addMachineCommands(apps: Command, run: Run): void {
     .description('create an app, with its app params and the command that runs when they change')
     .argument('[name]', 'letters, digits and hyphens; with --from, another name than that of the file');
   create
+    .addOption(acceptOption())
     .option('--from <file>', 'read the definition from a file, YAML or JSON; - reads standard input')
     .option('--param <param>', 'an app param; may be repeated', collect, [])
     .option(
@@ -146,6 +148,7 @@ function addChangingCommands(apps: Command, run: Run): void {
     .argument('<app_param>')
     .argument('[value]', 'the value; - reads it from standard input')
     .option('--file <file>', 'read the value from a file')
+    .addOption(acceptOption())
     .addHelpText('after', `${example('seedling-ctl apps param set web greeting "kia ora"')}\n\n${valueHelp}`);
   takesValueAfter(set, 2).action(run(setParam));
   param
@@ -164,14 +167,16 @@ function collect(value: string, before: readonly string[]): readonly string[] {
 async function createApp(
   { request, output, io }: CommandContext,
   typed: string | undefined,
-  options: CreateOptions,
+  { accept, ...options }: CreateOptions & AcceptOptions,
 ): Promise<void> {
   const name = typed && unprefixedName(typed);
   const { wanted, doubts } =
     options.from === undefined
       ? { wanted: fromOptions(name, options), doubts: [] }
       : await fromFile(io, options.from, name, options);
-  const answer = await request('/apps/create', wanted);
+  const answer = await (accept === undefined
+    ? request('/apps/create', wanted)
+    : request('/apps/create-from', { text: JSON.stringify(wanted), accept }));
   const { generation } = answer;
   // The file's doubts have lines, and the node repeats them without.
   const warnings = (answer.warnings ?? []).filter(
@@ -376,10 +381,10 @@ async function setParam(
   app: string,
   name: string,
   given: string | undefined,
-  { file }: { readonly file?: string },
+  { file, accept }: AcceptOptions & { readonly file?: string },
 ): Promise<void> {
   const value = await readValue(io, given, file);
-  const answer = await request('/apps/params/set', { app, name, value });
+  const answer = await request('/apps/params/set', { app, name, value, accept });
   output.result(answer);
   if (!output.json) output.line(`set ${safe(name)} of ${safe(app)}${scheduleText(answer)}`);
   showWarnings(output, answer.warnings ?? []);

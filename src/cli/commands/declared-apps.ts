@@ -10,6 +10,7 @@ import type { AnswerOf } from '../../operator/index.ts';
 import { ctlStep } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
+import { type AcceptOptions, acceptOption } from '../accept-options.ts';
 import { type CommandContext, ifAnswered } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
@@ -23,6 +24,7 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .description('create an app from a file, or change it in place: values, secrets and mappings stay')
     .argument('<file>', 'YAML or JSON, or a directory of such files; - reads standard input')
     .option('--dry-run', 'show what would change and what would run, and change nothing')
+    .addOption(acceptOption())
     .addHelpText(
       'after',
       example('seedling-ctl apps apply nginx.yaml', 'seedling-ctl apps apply /etc/seedling/apps --dry-run'),
@@ -96,7 +98,7 @@ interface Source {
 async function applyApps(
   context: CommandContext,
   given: string,
-  { dryRun = false }: { readonly dryRun?: boolean },
+  { dryRun = false, accept }: AcceptOptions & { readonly dryRun?: boolean },
 ): Promise<void> {
   const { output, io } = context;
   const path = expandHome(given, io.env);
@@ -120,7 +122,7 @@ async function applyApps(
   const refusals: CtlError[] = [];
   for (const source of sources) {
     try {
-      const answer = await applyDefinition(context, source, dryRun);
+      const answer = await applyDefinition(context, source, dryRun, accept);
       const warnings = [...(answer.warnings ?? []), ...(await doubtsOfTemplates(source))];
       answers.push(withWarnings(answer, warnings));
       if (output.json) continue;

@@ -33,17 +33,15 @@ export function addRollbackCommand(apps: Command, run: Run): void {
 }
 
 // i[impl release.rollback]
-async function rollBack(given: CommandContext, app: string, options: RollbackOptions): Promise<void> {
+async function rollBack(context: CommandContext, app: string, options: RollbackOptions): Promise<void> {
   const { to, on, onAll } = options;
-  const { answer, context } = await goBack(
-    given,
-    options,
-    (publishing) => given.request('/grove/rollback', { app, to, on, on_all: onAll, ...publishing }),
-    (chosen) => showChoice(given.output, app, chosen),
+  const answer = await goBack(context, options, (publishing) =>
+    context.request('/grove/rollback', { app, to, on, on_all: onAll, ...publishing }),
   ).catch((error: unknown) => {
     // The exit code is that of `apps deploy`.
     throw error instanceof CtlError && error.details?.needs_place ? usageError(error.message) : error;
   });
+  showChoice(context.output, app, answer);
   const { release, place } = answer;
   const values = [{ name: paramOfApp(app), on: place.member?.fingerprint ?? place.group }];
   await withReleaseOutcome(context, { app, digest: release.digest }, (watched) =>

@@ -35,9 +35,10 @@ export async function applyDefinition(
   context: CommandContext,
   { file, text }: { readonly file: string; readonly text: string },
   dryRun: boolean,
+  accept?: string[],
 ): Promise<AnswerOf<'/apps/apply'>> {
   const { request, io } = context;
-  const apply = (applied: string) => request('/apps/apply', { text: applied, dry_run: dryRun });
+  const apply = (applied: string) => request('/apps/apply', { text: applied, dry_run: dryRun, accept });
   const { parseDefinitionFile } = await import('../../apps/index.ts');
   const parsed = parseDefinitionFile(text);
   if (!parsed.ok) return apply(text);

@@ -42,16 +42,14 @@ function advisingRollback<Version>(parse: (text: string) => Version): (text: str
 }
 
 async function undoVersion(
-  given: CommandContext,
+  context: CommandContext,
   seq: number | undefined,
   options: GoingBackOptions,
 ): Promise<void> {
-  const { answer, context } = await goBack(
-    given,
-    options,
-    (publishing) => given.request('/grove/undo', { seq, ...publishing }),
-    ({ undone }) => given.output.line(`undo of version ${undone}:`),
+  const answer = await goBack(context, options, (publishing) =>
+    context.request('/grove/undo', { seq, ...publishing }),
   );
+  context.output.line(`undo of version ${answer.undone}:`);
   await finishChange(context, answer, options);
 }
 
@@ -99,14 +97,14 @@ interface RevertOptions extends GoingBackOptions {
 }
 
 async function revertParams(
-  given: CommandContext,
+  context: CommandContext,
   version: VersionName,
   names: readonly string[],
   options: RevertOptions,
 ): Promise<void> {
-  const current = given.output.json ? [] : await given.request('/grove/params');
-  const { answer: reverted, context } = await goBack(given, options, (publishing) =>
-    given.request('/grove/revert', {
+  const current = context.output.json ? [] : await context.request('/grove/params');
+  const reverted = await goBack(context, options, (publishing) =>
+    context.request('/grove/revert', {
       ...versionParams(version),
       names: names.length === 0 ? undefined : names,
       secrets: options.secrets,

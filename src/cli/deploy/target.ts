@@ -14,7 +14,7 @@ export interface Target {
   /** The release that the place has or inherits. A release on trial is not in force yet. */
   readonly inForce: SignedApp | null;
   /** The keys that each member trusts. Empty from a node that does not lead. */
-  readonly trust: AnswerOf<'/grove/signers'>['members'];
+  readonly trust: AnswerOf<'/grove/signers'>;
 }
 
 /** `listed`: the app's values on all levels. Refuses a place that the grove lacks. */
@@ -49,5 +49,11 @@ export async function findTarget(
   const params = values.filter((value) => value.on === undefined);
   const [nearest] = on === undefined ? params : valuesOf({ ...grove, params, secrets: [] }, on);
   const read = readSignedApp(nearest?.value ?? '');
-  return { app, on, grove, inForce: read.ok ? read.value : null, trust: signers?.members ?? [] };
+  return {
+    app,
+    on,
+    grove,
+    inForce: read.ok ? read.value : null,
+    trust: signers ?? { newest: null, members: [] },
+  };
 }

@@ -48,6 +48,7 @@ async function changeGroves(parts: ControlSources, request: JoinRequest): Promis
   const members_back = (currentPayload(parts)?.members ?? [])
     .filter(({ fp }) => removed.has(fp) && fp !== parts.ownFingerprint)
     .map(({ fp, label }) => ({ fingerprint: fp, label }));
+  noteMembersBack(parts, members_back);
   const back = { members_back } satisfies Partial<ResultOf<'/grove/join'>>;
   return members_back.length === 0 ? joined : { ok: true, value: { ...joined.value, ...back } };
 }
@@ -64,9 +65,21 @@ export async function foundAgain(
   const leader = accepts(accepting, 'leader-heard') ? null : await heardLeader(parts);
   if (leader !== null) return leaderHeard(leader);
   const request = { requestId: nanoid(), actor, from, keepsLeader };
-  return await new Promise((resolve, reject) => {
+  const founded = await new Promise<SettledRequest>((resolve, reject) => {
     takeTurns(foundingWork(parts.system, parts.store, request, resolve)).catch(reject);
   });
+  if (founded.ok) noteMembersBack(parts, (founded.value as Partial<ResultOf<'/grove/join'>>).members_back);
+  return founded;
+}
+
+function noteMembersBack(
+  parts: ControlSources,
+  back: readonly { readonly fingerprint: string }[] = [],
+): void {
+  const seq = currentPayload(parts)?.seq;
+  if (seq === undefined || back.length === 0) return;
+  parts.store.keepNotes({ membersBack: { seq, fingerprints: back.map(({ fingerprint }) => fingerprint) } });
+  parts.system.reportFacts();
 }
 
 // i[impl grove.take-over-guard]

@@ -38,19 +38,14 @@ export function requiredOnMembers(
   isMeant: (name: string, fingerprint: string) => boolean,
 ): readonly Advice[] {
   if (emptyNames([...allValues(payload), ...(payload.trial?.set ?? [])]).length === 0) return [];
-  const { known } = knownReports(parts);
   const likenessOf = likenessIn(payload);
   const namesByLikeness = new Map<string, readonly string[]>();
   const labelsByName = new Map<string, string[]>();
   for (const { fp, label } of payload.members) {
-    const report = known.get(fp)?.report;
-    const own = fp === parts.ownFingerprint ? parts.store.apps.requiredParams() : undefined;
-    const digests = report && detailsOf(report).required;
-    if (own === undefined && digests === undefined) continue;
     const names = namesByLikeness.get(likenessOf(fp)) ?? emptyNames(valuesOf(payload, fp));
     namesByLikeness.set(likenessOf(fp), names);
     for (const name of names) {
-      if (!isMeant(name, fp) || !(own?.includes(name) ?? listsName(digests ?? '', name))) continue;
+      if (!isMeant(name, fp) || !isRequiredBy(parts, fp, name)) continue;
       if (!labelsByName.has(name)) labelsByName.set(name, []);
       labelsByName.get(name)?.push(label);
     }
@@ -59,6 +54,12 @@ export function requiredOnMembers(
     const more = labels.length > labelsMax ? ` and ${labels.length - labelsMax} more` : '';
     return problemOf('param-empty', name, `an app on ${labels.slice(0, labelsMax).join(', ')}${more}`);
   });
+}
+
+export function isRequiredBy(parts: ControlSources, fingerprint: string, name: string): boolean {
+  if (fingerprint === parts.ownFingerprint) return parts.store.apps.requiredParams().includes(name);
+  const report = knownReports(parts).known.get(fingerprint)?.report;
+  return report !== undefined && listsName(detailsOf(report).required ?? '', name);
 }
 
 function emptyNames(values: readonly Value[]): readonly string[] {

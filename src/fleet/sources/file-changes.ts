@@ -43,3 +43,13 @@ export function firstNames(paths: readonly string[]): string {
   const names = paths.slice(0, namedFilesMax).map((path) => printable(path, pathCharactersMax));
   return names.join(', ') + (paths.length > names.length ? ` and ${paths.length - names.length} more` : '');
 }
+
+/** Such a file only keeps a wholly ignored directory in the repository. */
+export function isPlaceholder(path: string): boolean {
+  return /(?:^|\/)\.(?:gitignore|gitkeep|keep)$/.test(path);
+}
+
+/** The top directories of these files, each with its slash. Placeholders do not count. */
+export function topDirectories(paths: readonly string[]): ReadonlySet<string> {
+  return new Set(paths.flatMap((path) => (!isPlaceholder(path) && /^[^/]+\//.exec(path)?.[0]) || []));
+}

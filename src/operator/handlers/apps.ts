@@ -2,8 +2,8 @@
 
 import { definitionDoubts, definitionToJson, parseDefinitionFile, resolveApp } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
-import { boundValueProblem, withKnownFields } from '../../apps/rules/index.ts';
-import { memberLabelName, problemOf } from '../../protocol/index.ts';
+import { withKnownFields } from '../../apps/rules/index.ts';
+import { guarded, memberLabelName, unacceptedGuards } from '../../protocol/index.ts';
 import type { Refusal, Result } from '../../protocol/types.ts';
 import { didYouMeanInstead } from '../../text/index.ts';
 import { describeProblems, type FileProblem, shownPath } from '../../text/yaml/index.ts';
@@ -21,17 +21,19 @@ export const appsMethods = [
     create(call, definition, ['generation'], unplacedDoubts(definition)),
   ),
   // i[impl app.definition-text]
-  implement('/apps/create-from', async (call, { text }) => {
+  implement('/apps/create-from', async (call, { text, accept }) => {
     const file = parseDefinitionFile(text);
     if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
-    return create(call, file.definition, ['app', 'generation'], placed(file.warnings));
+    return create(call, file.definition, ['app', 'generation'], placed(file.warnings), accept);
   }),
   // g[impl apps.apply]
-  implement('/apps/apply', async (call, { text, dry_run }) => {
+  implement('/apps/apply', async (call, { text, dry_run, accept }) => {
     const file = parseDefinitionFile(text);
     if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
     const { definition, warnings } = file;
     if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
+    const refused = dry_run ? null : refuseMisfits(call, definition, accept);
+    if (refused !== null) return refused;
     const left = filesLeft(call.control.apps.show(definition.name), definition);
     const outcome: Result<ResultOf<'/apps/apply'>, Refusal> = dry_run
       ? await call.control.apps.preview(definition)
@@ -59,13 +61,15 @@ export const appsMethods = [
   }),
   implement('/apps/remove', (call, { app }) => ask(call, app, { what: 'remove' }, [])),
   implement('/apps/install/invoke', (call, { app }) => ask(call, app, { what: 'install' }, scheduled)),
-  implement('/apps/params/set', async (call, { app, name, value }) => {
-    const outcome = await ask(call, app, { what: 'set', name, value }, scheduled);
-    if (!outcome.ok || value !== '') return outcome;
+  implement('/apps/params/set', async (call, { app, name, value, accept }) => {
     // i[impl settings.empty-required]
-    const view = call.control.apps.show(app);
-    if (!view.ok || !view.value.params.some((param) => param.name === name && param.required)) return outcome;
-    return { ok: true, value: { ...outcome.value, warnings: [problemOf('param-empty', name, app).message] } };
+    const view = value === '' ? call.control.apps.show(app) : null;
+    const isEmptied =
+      view?.ok && view.value.params.some((one) => one.name === name && one.required && one.value !== '');
+    const refused = isEmptied
+      ? unacceptedGuards({ accept }, [guarded('required-value', { name, by: app })])
+      : null;
+    return refused ?? ask(call, app, { what: 'set', name, value }, scheduled);
   }),
   implement('/apps/params/unset', (call, { app, name }) =>
     ask(call, app, { what: 'unset', name }, scheduled),
@@ -91,8 +95,11 @@ async function create<Field extends keyof Settled>(
   definition: AppDefinition,
   answered: readonly Field[],
   doubts: readonly string[],
+  accept?: readonly string[],
 ): Promise<Result<Pick<Settled, Field> & Warned, Refusal>> {
   if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
+  const refused = refuseMisfits(call, definition, accept);
+  if (refused !== null) return refused;
   const created = await ask(call, definition.name, { what: 'create', definition }, answered);
   return withWarnings(call, created, definition, doubts);
 }
@@ -130,41 +137,56 @@ function withWarnings<Value extends object>(
     ...call.control.apps.doubts(definition),
     ...doubts,
     ...followDoubts(call, definition),
-    ...falseSections(call, definition),
+    ...misfits(call, definition).map(({ text }) => text),
   ];
   if (!outcome.ok || warnings.length === 0) return outcome;
   return { ok: true, value: { ...outcome.value, warnings } };
 }
 
 // i[impl ctl.nearest-name]
-/** Names each followed param that seems misspelt, or whose value the app cannot take. Secret values are not opened for this. */
-function followDoubts({ control }: MethodCall, { params, follow = {} }: AppDefinition): readonly string[] {
+/** Names each followed param that seems misspelt. */
+function followDoubts({ control }: MethodCall, { follow = {} }: AppDefinition): readonly string[] {
   const listed = control.params();
   if (!listed.ok) return [];
   const names = [memberLabelName, ...listed.value.map(({ name }) => name)];
   return Object.entries(follow).flatMap(([appParam, groveParam]) => {
-    const param = params.find(({ name }) => name === appParam);
-    const followed = listed.value.find(({ name }) => name === groveParam);
-    if (followed === undefined) {
-      const hint = didYouMeanInstead(groveParam, names);
-      return hint === null
-        ? []
-        : `${appParam} follows ${groveParam}, for which this node has no value: ${hint}`;
-    }
-    const problem =
-      param === undefined || followed.readers !== undefined ? null : boundValueProblem(param, followed);
-    return problem === null ? [] : `${appParam} follows ${groveParam}, whose value ${problem}`;
+    const hint = names.includes(groveParam) ? null : didYouMeanInstead(groveParam, names);
+    return hint === null
+      ? []
+      : `${appParam} follows ${groveParam}, for which this node has no value: ${hint}`;
   });
 }
 
 // i[impl app.doubts]
-/** The sections that take this node's `false` for a value. */
-function falseSections({ control }: MethodCall, definition: AppDefinition): readonly string[] {
+/** This node's values that the app cannot take, and the sections that take its `false` for a value. Secrets are not opened for this. */
+function misfits({ control }: MethodCall, definition: AppDefinition) {
   const listed = control.params();
   const plain = listed.ok ? listed.value.filter(({ readers }) => readers === undefined) : [];
   const values = new Map(plain.map(({ name, kind, value }) => [name, { name, kind, value }]));
   const { problems } = resolveApp(definition, { values, label: null, openSecret: () => null });
-  return problems.flatMap(({ code, text }) => (code === 'false-section' ? [text] : []));
+  return problems.flatMap(({ code, name, text }) =>
+    name !== undefined && (code === 'false-section' || code === 'refused-value')
+      ? [{ code, name, text }]
+      : [],
+  );
+}
+
+// i[impl guards.harm]
+/** The misfits that the app's present definition does not have. */
+function refuseMisfits(
+  call: MethodCall,
+  definition: AppDefinition,
+  accept?: readonly string[],
+): Refused | null {
+  const present = call.control.apps.show(definition.name);
+  const known = present.ok ? misfits(call, present.value.definition) : [];
+  const caused = misfits(call, definition).filter(
+    ({ code, name }) => !known.some((one) => one.code === code && one.name === name),
+  );
+  return unacceptedGuards(
+    { accept },
+    caused.map(({ code, text }) => guarded(code, { lines: text })),
+  );
 }
 
 // g[impl apps.left-file]

@@ -3,7 +3,6 @@ import { isWholeDefinition } from '../../apps/index.ts';
 import { withAllTried } from '../../protocol/index.ts';
 import type { Result } from '../../protocol/types.ts';
 import {
-  changeWarnings,
   choicesProblem,
   emptyFileProblem,
   exportSettings,
@@ -84,7 +83,7 @@ export const settingsFileMethods = [
         notes: [...(outcome.value.notes ?? []), ...notJoinedNotes(plan)],
       }),
       ...(plan.sealed.length === 0 ? {} : { sealed: plan.sealed }),
-      warnings: [...doubts, ...(outcome.value.empty_required ?? []), ...changeWarnings(changes, plain)],
+      warnings: [...doubts, ...(outcome.value.empty_required ?? [])],
     };
     return { ok: true, value: value };
   }),

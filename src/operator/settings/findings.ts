@@ -1,5 +1,5 @@
 /**
- * The mistakes of a change that the leader can see before any member meets them. They are warnings, and stop no publish. An answer
+ * The mistakes of a change that the leader can see before any member meets them. An answer
  * has those that the change brings about or whose param it names: a mistake elsewhere would otherwise follow every publish.
  */
 
@@ -16,7 +16,10 @@ import {
 import type { Finding } from '../../apps/rules/index.ts';
 import {
   appOfParam,
+  changedNames,
+  guarded,
   isFingerprint,
+  type Objections,
   paramOfApp,
   placeKey,
   plainValue,
@@ -37,7 +40,7 @@ import { groupsOfTokens } from './groups-of-tokens.ts';
 import { droppedByGoingBack } from './revert-warnings.ts';
 import type { Published } from './types.ts';
 
-interface Changed {
+export interface Changed {
   readonly before: Payload;
   readonly after: Payload;
   readonly changes: readonly HistoryChange[];
@@ -57,6 +60,7 @@ export async function findingsOf(
   call: Caller,
   wanted: Change,
   changed: Changed,
+  ofApps?: readonly Finding[],
 ): Promise<Pick<Published, 'findings'>> {
   const edit: SettingsEdit = wanted.kind === 'settings' ? wanted : {};
   const names = changed.changes.flatMap((one) => ('name' in one ? [one.name] : []));
@@ -78,7 +82,7 @@ export async function findingsOf(
     ...(edit.derivedFrom === 'history' ? [] : plainSecrets(call, edit, changed)),
     ...doubtsOf(edit),
     ...call.control.changes.windowFindings(changed.after, names),
-    ...(usesApps(changed.after) ? await appFindings(call, edit, changed) : []),
+    ...(ofApps ?? (usesApps(changed.after) ? (await appFindings(call, edit, changed)).findings : [])),
   ];
   return findings.length === 0 ? {} : { findings: findings.slice(0, findingsMax) };
 }
@@ -105,7 +109,7 @@ function emptyGroups(call: Caller, { before, after, changes }: Changed): readonl
 }
 
 // i[impl settings.plain-secret]
-function plainSecrets(
+export function plainSecrets(
   { control }: Caller,
   { set = [] }: SettingsEdit,
   { after, changes }: Changed,
@@ -135,17 +139,17 @@ function doubtsOf({ set = [] }: SettingsEdit): readonly Finding[] {
   });
 }
 
-async function appFindings(
+/** `objections`: the guards among the findings, which are those of `guardedFindings` that the change causes. */
+export async function appFindings(
   call: Caller,
   edit: SettingsEdit,
   { before, after, changes }: Changed,
-): Promise<readonly Finding[]> {
+): Promise<{ readonly findings: readonly Finding[]; readonly objections: Objections }> {
   const asked: readonly Place[] = [...(edit.set ?? []), ...(edit.secrets ?? [])];
   const repeated = asked.length > repeatedPlacesMax && changes.length > 0 ? [] : asked;
   const options = { ...scopeOf(after, repeated, changes), withinMs: stepWithinMs };
   const endMs = performance.now() + checkWithinMs;
-  // No operator may be there when a trial is promoted.
-  const version = after.trial?.id === before.trial?.id ? after : asPromoted(after);
+  const version = whereItLeads({ before, after });
   const checked = await checkUntil(endMs, version, {
     ...options,
     openSecret: secretOpener(call, edit, after),
@@ -153,20 +157,47 @@ async function appFindings(
   const names = new Set(asked.map(({ name }) => name));
   const isAsked = ({ code, app, name = '' }: MembersProblem) =>
     names.has(paramOfApp(app)) || (code !== 'no-value' && names.has(name));
-  const earlier = checked.problems.every(isAsked)
+  const earlier = checked.problems.every((problem) => isAsked(problem) && guardOf(problem) === undefined)
     ? null
-    : await checkUntil(endMs, before, { ...options, openSecret: () => null });
-  const isNew = ({ app, text, members }: MembersProblem) => {
-    const had = new Set(
-      earlier?.problems.find((one) => one.app === app && one.text === text)?.members.map(({ fp }) => fp),
-    );
-    return members.some(({ fp }) => !had.has(fp));
+    : await checkUntil(endMs, before, {
+        ...options,
+        openSecret: secretOpener(call, { ...edit, secrets: [] }, before),
+      });
+  // A text may name a line, which moves with any edit of its template.
+  const keyOf = ({ app, code, name, text }: MembersProblem) => `${app} ${code} ${name ?? text}`;
+  const isNew = (problem: MembersProblem) => {
+    const alike = earlier?.problems.filter((one) => keyOf(one) === keyOf(problem));
+    const had = new Set(alike?.flatMap(({ members }) => members.map(({ fp }) => fp)));
+    return problem.members.some(({ fp }) => !had.has(fp));
   };
+  const hasNewValue = ({ name, members }: MembersProblem) =>
+    name !== undefined &&
+    changes.some((one) => 'name' in one && one.name === name) &&
+    members.some(({ fp }) => changedNames(before, version, fp).includes(name));
+  const objections = checked.problems.flatMap((problem) => {
+    const code = guardOf(problem);
+    const isCaused = code !== undefined && (isNew(problem) || hasNewValue(problem));
+    return isCaused ? guarded(code, { lines: findingOf(problem).message }) : [];
+  });
   const findings = checked.problems
     .filter((problem) => isAsked(problem) || isNew(problem))
     .slice(0, findingsMax)
     .map(findingOf);
-  return checked.unchecked === undefined ? findings : [checked.unchecked, ...findings];
+  return {
+    findings: checked.unchecked === undefined ? findings : [checked.unchecked, ...findings],
+    objections: objections.slice(0, findingsMax),
+  };
+}
+
+const guardedFindings = ['refused-value', 'template', 'false-section', 'shared-file'] as const;
+
+function guardOf({ code }: MembersProblem) {
+  return guardedFindings.find((known) => known === code);
+}
+
+/** The version after the change, with the trial that it begins promoted. */
+export function whereItLeads({ before, after }: Omit<Changed, 'changes'>): Payload {
+  return after.trial?.id === before.trial?.id ? after : asPromoted(after);
 }
 
 /** Links and timers get a turn between the steps. */

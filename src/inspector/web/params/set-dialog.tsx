@@ -19,10 +19,11 @@ import {
   plainPublish,
   submitText,
 } from './publish-options.tsx';
-import { isSecret, kindFor, moved, typedOf, withKind, withoutSecret } from './typed-value.ts';
+import { isSecret, kindField, kindFor, moved, typedOf, withKind, withoutSecret } from './typed-value.ts';
 import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields.tsx';
 import {
   forLevel,
+  groupsQuery,
   type Level,
   levelKey,
   levelParams,
@@ -57,7 +58,9 @@ export function SetDialog({
   // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has by then.
   const [chosen, setReaders] = useState<readonly string[] | null>();
   const presentReaders = readersOf(valueOn(name, {}));
-  const readers = chosen === undefined ? presentReaders : chosen;
+  // In a grove with groups, the operator has to choose the readers of a new secret.
+  const mustChoose = !valuesNamed(name).some(isSecret) && (groupsQuery.value.value ?? []).length > 0;
+  const readers = chosen === undefined ? (mustChoose ? [] : presentReaders) : chosen;
   const chosenReaders =
     chosen === undefined || !hasReaders ? {} : chosen === null ? { for_all: true } : { for: chosen };
   return (
@@ -66,7 +69,7 @@ export function SetDialog({
         method="/grove/params/set"
         params={() => ({
           name,
-          kind: kindFor(typed),
+          ...kindField(typed),
           value: typed.value,
           ...levelParams(typed.level),
           ...chosenReaders,

@@ -15,7 +15,7 @@ import {
   plainPublish,
   submitText,
 } from './publish-options.tsx';
-import { kindFor, moved, type TypedValue, typedOf, withoutSecret } from './typed-value.ts';
+import { kindField, moved, type TypedValue, typedOf, withoutSecret } from './typed-value.ts';
 import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields.tsx';
 import { type Level, levelParams, meantName, valueOn } from './values.ts';
 
@@ -119,7 +119,7 @@ function changesOf(rows: readonly Row[]) {
   return {
     set: rows
       .filter(({ isUnset }) => !isUnset)
-      .map((row) => ({ ...placeOf(row), kind: kindFor(row), value: row.value })),
+      .map((row) => ({ ...placeOf(row), ...kindField(row), value: row.value })),
     unset: rows.filter(({ isUnset }) => isUnset).map(placeOf),
   };
 }
