@@ -1,7 +1,6 @@
 /** Carries members, groups, values and the secrets that this node can open from a grove without a leader into a new grove. */
 import type { Found } from '../../machines/events.ts';
 import {
-  atOnce,
   capacityOf,
   carrySecrets,
   carryValuesInSteps,
@@ -20,21 +19,17 @@ export interface CarriedGrove {
   readonly toSet: readonly SecretToSet[];
 }
 
+// g[impl secret.prepared]
 /**
  * Prepares the content that a new grove inherits, without side effects. Call it before leaving the old grove, which deletes the
  * members' keys. A refusal means that the new grove cannot be founded.
+ * It yields whenever the event loop should have a turn.
  */
-export function carryGrove(...given: Parameters<typeof carryWork>): Result<CarriedGrove, Refusal> {
-  return atOnce(carryWork(...given));
-}
-
-// g[impl secret.prepared]
-/** Yields whenever the event loop should have a turn. */
 export function* carryWork(
   { ports, links, work }: Needs<'links' | 'work', 'store' | 'signer' | 'random' | 'clock'>,
   from: Payload,
   leader: Member,
-  lost: readonly string[] = [from.leader_fp],
+  lost: readonly string[],
 ): Generator<void, Result<CarriedGrove, Refusal>> {
   const groveId = ports.random.uuid();
   const sealer = { ...createSealer(ports, from, links.publicKeys()), reserved: new Map() };

@@ -73,7 +73,7 @@ export interface MemberApp extends Partial<NextSteps> {
   readonly app: string;
   readonly state: FleetState;
   /** When the leader first heard of this state; null when that is unknown. */
-  readonly since?: string | null;
+  readonly since: string | null;
   /** The version whose values the app runs; null when it runs none of the grove. */
   readonly seq: number | null;
   /** Up to eight values that differ between members, then the first three set values and defaults. Empty if report or history lacks them. */

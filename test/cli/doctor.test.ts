@@ -27,6 +27,7 @@ const linked = {
   last_seen_at: null,
   last_error: null,
   protocol_version: 2,
+  carrier: 'quic' as const,
 };
 const findings = (changed: object = {}, peers: readonly object[] = []) =>
   nodeFindings({

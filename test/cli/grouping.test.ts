@@ -33,7 +33,7 @@ it('keeps the advice of a silent member that is still linked', () => {
     const silent = { ...site, state: 'silent', problems: [] } as const;
     return {
       ...silent,
-      ...{ is_leader: false, is_self: false, since: null, seq: 1, heard_at: null, apps: null },
+      ...{ is_leader: false, is_self: false, since: null, seq: 1, heard_at: null, apps: null, lost: false },
       ...describeMember({ ...silent, sinceText: '12:00', isOverdue: true, isLinked: index === 4 }),
     };
   });

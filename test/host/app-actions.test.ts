@@ -1,4 +1,5 @@
 /** Files, signals and units, on real files and real processes. */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -23,6 +24,7 @@ import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/apps
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import type { ActionOutcome, RenderRequest, RenderResult } from '../../src/ports/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
+import { renderFile } from './render-file.ts';
 
 const isRoot = process.getuid?.() === 0;
 const nobody = 65_534;
@@ -49,7 +51,7 @@ function wanted(render: Partial<AppRender>, values: AppValues = {}): RenderReque
 }
 
 function render(request: RenderRequest, actions = openActions()): Promise<ActionOutcome<RenderResult>> {
-  return new Promise((resolve) => actions.renderFile(request, resolve));
+  return renderFile(actions, request);
 }
 
 const written = { ok: true, result: expect.objectContaining({ changed: true }) };
@@ -189,7 +191,7 @@ describe('rendering a file', () => {
     const target = join(temporaryDirectory(), 'conf');
     const actions = openActions();
     let isCalled = false;
-    actions.renderFile(wanted({ template: 'x', target }), () => {
+    actions.draftFile(wanted({ template: 'x', target }), () => {
       isCalled = true;
     })();
     await render(wanted({ template: 'y', target }), actions);

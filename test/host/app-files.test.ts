@@ -1,4 +1,5 @@
 /** Files of apps on real file systems: mount points, access lists, full disks and changes by others. */
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,6 +21,7 @@ import type {
 } from '../../src/ports/index.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { bindDirectory, likeFat } from '../support/bindfs.ts';
+import { renderFile } from './render-file.ts';
 
 const mayMount = process.platform === 'linux' && process.getuid?.() === 0;
 
@@ -40,9 +42,7 @@ function open(data = temporaryDirectory()) {
     actions,
     request,
     write: (target: string, template: string, known: AppFileRow | null = null) =>
-      new Promise<ActionOutcome<RenderResult>>((resolve) =>
-        actions.renderFile(request(target, template, known), resolve),
-      ),
+      renderFile(actions, request(target, template, known)),
     compare: (target: string, template: string, known: AppFileRow | null = null) =>
       new Promise<ActionOutcome<FileComparison>>((resolve) =>
         actions.compareFile(request(target, template, known), resolve),
@@ -84,9 +84,7 @@ describe('what somebody wrote into a file', () => {
       const target = join(temporaryDirectory(), 'site.conf');
       const secret = { values: { word: 'hunter2' }, secretNames: ['word'] };
       const known = fileOf(
-        await new Promise((resolve) =>
-          actions.renderFile({ ...request(target, 'A={{word}}\n', null), ...secret }, resolve),
-        ),
+        await renderFile(actions, { ...request(target, 'A={{word}}\n', null), ...secret }),
       );
       writeFileSync(target, 'A=hunter2\nDEBUG=1\n');
       const content = { bytes: Buffer.from('A=hunter2\n'), mode: 0o600 };

@@ -102,7 +102,7 @@ function withPeers(control: NodeControl, rows: readonly MemberRow[]): readonly M
   return rows.map((row) => {
     const peer = peers.get(row.fingerprint);
     if (peer === undefined) return row;
-    const { connected, addresses, last_error, carrier = null } = peer;
+    const { connected, addresses, last_error, carrier } = peer;
     return { ...row, peer: { connected, addresses, last_error, carrier } };
   });
 }

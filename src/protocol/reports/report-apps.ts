@@ -206,7 +206,7 @@ export function stateFieldsOf(report: ReportFields | Pick<ReportFacts, 'seq'>): 
 
 const known = new WeakMap<object, ListedApps | null>();
 
-/** Null for a program that does not report its apps. */
+/** Null for a report without a list of apps. */
 export function listedAppsOf(report: Pick<ReportFacts, 'seq'>): ListedApps | null {
   const listed = known.get(report) ?? readList(report, report.seq);
   known.set(report, listed);

@@ -45,7 +45,7 @@ import {
 /** What sealing needs: the leader's key, the known keys of members, and randomness. */
 export interface SecretSealer {
   readonly own: OwnKey;
-  /** 64 hex digits; null for a member that was not heard with a program that knows secrets. */
+  /** 64 hex digits; null for a member that has not been heard yet. */
   keyOf(fingerprint: string): string | null;
   randomBytes(length: number): Uint8Array;
   /** Fingerprints of readers that get no key to this value, because they are readers only by an undone change. */
@@ -517,7 +517,7 @@ export function secretProblem({ name }: Pick<SecretChange, 'name'>, value: strin
 function keysUnknown(labels: readonly string[]): Refused {
   return refuse(
     'requirements_invalid',
-    `the key of ${labels.join(', ')} is not known yet: a member sends it when it is linked and runs a program that knows secrets. Wait for that, or name other readers with --for`,
+    `the key of ${labels.join(', ')} is not known yet: a member sends it when it is linked. Wait for that, or name other readers with --for`,
   );
 }
 

@@ -1,7 +1,7 @@
 /** Actions of a plan around a lost or stolen leader: a new grove, joining it, and what a thief signs. */
 import * as z from 'zod';
-import { foundGroveAgain, joinInstead } from '../../../actors/index.ts';
-import { formatTimestamp, paramRows, payloadView, signPayload } from '../../protocol/index.ts';
+import { foundingWork, joinInstead } from '../../../actors/index.ts';
+import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 
@@ -35,7 +35,7 @@ export function carryOutRescue(world: World, instruction: RescueInstruction): vo
   switch (instruction.do) {
     case 'found-again': {
       const answer = node.answered(requestId, instruction.do);
-      foundGroveAgain(system, node.store, { requestId, actor, keepsLeader: false }, answer);
+      atOnce(foundingWork(system, node.store, { requestId, actor, keepsLeader: false }, answer));
       return;
     }
     case 'join-instead': {

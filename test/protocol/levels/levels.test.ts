@@ -1,9 +1,10 @@
 /** Groups, values on three levels and trials, as the leader drafts them and members read them. */
 import { describe, expect, it } from 'vitest';
 import {
+  atOnce,
   awaitedReaders,
   canonicalBytes,
-  carryValues,
+  carryValuesInSteps,
   concernedMembers,
   countedBytes,
   diffPayloads,
@@ -313,7 +314,7 @@ describe('a secret of a group', () => {
       leader_fp: member.fingerprint,
       lost: [grove.payload.leader_fp],
     };
-    const { values, toSet } = carryValues(grove.payload, next, grove.sealer(member));
+    const { values, toSet } = atOnce(carryValuesInSteps(grove.payload, next, grove.sealer(member)));
     grove.payload = { ...grove.payload, grove_id: next.groveId, leader_fp: next.leader_fp, values };
     expect(valuesIn(grove, 'key', [member, other])).toEqual(['north', isAwaited]);
     expect(toSet).toMatchObject([{ name: 'key', on: other.fingerprint }]);

@@ -73,8 +73,6 @@ export interface AppParamShown {
   /** Only while the app runs with another value. Null for none, and for a secret. */
   readonly runsWith?: string | null | undefined;
   readonly isSecret: boolean;
-  /** May be several lines long. */
-  readonly hasLines: boolean;
   /** Set here, and no default. */
   readonly isSet: boolean;
   /** The grove's param that it follows. */
@@ -89,7 +87,6 @@ export function appParams({ params }: ShownApp): readonly AppParamShown[] {
     value: param.value ?? param.default_value,
     runsWith: param.runs_with,
     isSecret: param.secret,
-    hasLines: param.kind === 'multiline',
     isSet: param.is_set,
     follows: param.grove_param,
     from: sourceWords(param),
