@@ -30,7 +30,7 @@ export function judgeTheirHello(context: PeerContext, hello: HelloMessage): Hell
   const { ownFingerprint, fingerprint, leaderFingerprint, hello: earlier } = context;
   const groveId = context.groveId ?? groveOf(earlier);
   const ours = { fingerprint: ownFingerprint, leaderFingerprint, groveId };
-  return judgeHello(ours, fingerprint, hello, earlier ?? undefined);
+  return judgeHello(ours, fingerprint, hello, earlier ?? { our_seq: 0 });
 }
 
 /** A peer that joins names no grove. */

@@ -47,7 +47,7 @@ export function sharedSettings(signer: AppSigner): FleetChange {
 }
 
 /** The own values and secrets of the members with these fingerprints, which are the sites `firstNumber` and onwards. */
-export function siteSettings(fingerprints: readonly string[], firstNumber = 1): FleetChange {
+export function siteSettings(fingerprints: readonly string[], firstNumber: number): FleetChange {
   const set = fingerprints.flatMap((on, index) => {
     const number = firstNumber + index;
     const subnet = `${Math.floor(number / 250)}.${(number % 250) + 1}`;

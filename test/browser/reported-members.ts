@@ -130,7 +130,7 @@ async function foundFleet(dataDir: string, sites: readonly PayloadSigner[]): Pro
   const change = { ...shared.change, set, groups: [{ name: 'sites', add, remove: [] }] };
   await execute(dataDir, [
     { type: 'change', accept: ['holding'], ...shared, change },
-    { type: 'change', accept: ['holding'], ...siteSettings(add) },
+    { type: 'change', accept: ['holding'], ...siteSettings(add, 1) },
   ]);
 }
 

@@ -36,9 +36,9 @@ const noBaseWithReturns: Version = { ...noBase, hash: 'f'.repeat(64) };
 /** The field `after` of a payload with requests, a displaced trial or marks of returns. `noBase` is signed only beside `retries`. */
 export function afterWithRetries(
   retries: readonly Retry[],
-  after?: Version,
-  displaced?: Json,
-  returns?: Json,
+  after: Version | undefined,
+  displaced: Json | undefined,
+  returns: Json | undefined,
 ): Json {
   const restarts = retries.flatMap(({ restart, ...request }) => (restart ? [request] : []));
   const hasOnlyReturns = returns !== undefined && retries.length === 0 && displaced === undefined;

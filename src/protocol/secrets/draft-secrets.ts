@@ -344,7 +344,7 @@ export function planKeys(
   change: Change,
   sealer: SecretSealer,
   stepMembers: number,
-  leavesOut = false,
+  leavesOut: boolean,
 ): readonly (() => void)[] {
   const keys = groveKeyOf(current);
   const isFirst = keys === null && setsSecretForAll(current, change);

@@ -32,7 +32,7 @@ export function secretForms(secrets: readonly string[], lineCharactersMin = 1): 
 export function decodedForms(
   secrets: readonly string[],
   toText: (bytes: Uint8Array) => string,
-  lineCharactersMin = 1,
+  lineCharactersMin: number,
 ): readonly string[] {
   return withFields(secrets).flatMap((secret) => {
     const bytes = decodedBytes(secret);

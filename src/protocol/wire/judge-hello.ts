@@ -35,7 +35,7 @@ export function judgeHello(
   ours: OurStanding,
   theirFingerprint: string,
   hello: HelloMessage,
-  claimed: Pick<HelloMessage, 'our_seq' | 'line'> = { our_seq: 0 },
+  claimed: Pick<HelloMessage, 'our_seq' | 'line'>,
 ): HelloVerdict {
   if (theirFingerprint === ours.fingerprint) return { kind: 'ourselves' };
   // g[impl message.hello-identity]

@@ -107,7 +107,7 @@ it('what a report has lost on its way is unknown: no app is missing, and no name
   await leader.change({ kind: 'settings', set: sharedSettings(leader.signer).change.set?.slice(0, 1) ?? [] });
   grove.advance(120_000);
   expect(await siteAsSeenBy(leader)).toMatchObject({
-    apps: [{ app: 'chrony', state: 'unknown', runs: 'unknown' }],
+    apps: [{ app: 'backup', state: 'unknown', runs: 'unknown' }],
     apps_gap: { cause: 'cut' },
   });
   expect(unfollowed()).toEqual([]);

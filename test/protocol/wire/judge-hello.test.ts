@@ -12,7 +12,7 @@ const standing = (change: Partial<OurStanding> = {}): OurStanding => ({
   ...change,
 });
 const judge = (hello: Partial<HelloMessage>, ours: Partial<OurStanding> = {}, fingerprint = theirFp) =>
-  judgeHello(standing(ours), fingerprint, exampleHello(hello));
+  judgeHello(standing(ours), fingerprint, exampleHello(hello), { our_seq: 0 });
 
 describe('judgeHello', () => {
   it('accepts a hello whatever payload it claims', () => {

@@ -58,7 +58,7 @@ export const selectedState = signal<string | null>(null);
 /** The address of a part. Without `selected`, the present actor or machine stays. */
 export function addressOfPart(
   name: Part,
-  selected: { readonly actor: string } | { readonly machine: string } | null = null,
+  selected: { readonly actor: string } | { readonly machine: string } | null,
 ): string {
   return addressOf('machines', { path: [name], options: selected ?? route.value.options });
 }
