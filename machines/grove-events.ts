@@ -121,7 +121,7 @@ interface GroveEventShapes {
   };
 }
 
-export type GroveEventType = keyof GroveEventShapes;
+type GroveEventType = keyof GroveEventShapes;
 
 export type GroveEvent = {
   [Type in GroveEventType]: { readonly type: Type; readonly actor?: RequestActor } & Readonly<

@@ -10,7 +10,7 @@ export const replacedNews = [
   'grove.joined',
   'grove.left',
 ] as const;
-export type ReplacedNews = Extract<GroveEvent, { readonly type: (typeof replacedNews)[number] }>;
+type ReplacedNews = Extract<GroveEvent, { readonly type: (typeof replacedNews)[number] }>;
 
 /** Whether this operator event must also go to the `replaced` actor. */
 export function concernsReplaced(event: GroveEvent): event is ReplacedNews {
@@ -18,14 +18,14 @@ export function concernsReplaced(event: GroveEvent): event is ReplacedNews {
 }
 
 /** A link delivered a claim, a verdict or a set-aside payload. */
-export type ReplacedHeard = {
+type ReplacedHeard = {
   readonly type: 'replaced.heard';
   readonly linkId: string;
   readonly message: ReplacedMessage | SetAsideMessage;
 };
 /** The operator dismissed an undone version. */
-export type ReplacedDismissed = { readonly type: 'replaced.dismissed' };
+type ReplacedDismissed = { readonly type: 'replaced.dismissed' };
 /** Timer: send or repeat this node's claims. */
-export type ClaimsDue = { readonly type: 'claims.due' };
+type ClaimsDue = { readonly type: 'claims.due' };
 
 export type ToReplaced = ReplacedNews | ReplacedHeard | ReplacedDismissed | ClaimsDue;

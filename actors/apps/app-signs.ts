@@ -21,7 +21,7 @@ import { windowSigns } from './app-windows.ts';
 import { isMoveDue } from './assigned-change.ts';
 import type { LiveApps } from './live-apps.ts';
 
-export interface SeenApps {
+interface SeenApps {
   /** An app without a sign is absent. */
   readonly signs: ReadonlyMap<string, AppSigns>;
   /** The apps that follow a param, or that the grove assigns. */

@@ -31,7 +31,7 @@ import { definitionsToRun } from './file-owners.ts';
 import { isLastGood, runningValues } from './last-good.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
-export interface FileDifference {
+interface FileDifference {
   readonly target: string;
   /** `unknown`: the file could not be compared. */
   readonly state: 'same' | 'differs' | 'unknown';
@@ -41,7 +41,7 @@ export interface FileDifference {
   readonly diff: string | null;
 }
 
-export interface AppDifference {
+interface AppDifference {
   readonly app: string;
   readonly files: readonly FileDifference[];
   /** The unit that ought to run and does not. */
@@ -50,7 +50,7 @@ export interface AppDifference {
   readonly runs: readonly string[];
 }
 
-export interface AppPreview extends Omit<AppDifference, 'unit'> {
+interface AppPreview extends Omit<AppDifference, 'unit'> {
   readonly created: boolean;
   /** Fields of the definition that change. */
   readonly changed: readonly string[];

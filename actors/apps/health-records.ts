@@ -2,7 +2,7 @@
 import type { FailedCheck, HealthRecord } from '../../src/apps/rules/index.ts';
 import type { AppHealth } from '../../src/protocol/index.ts';
 
-export type UnhealthyApp = FailedCheck & { readonly app: string };
+type UnhealthyApp = FailedCheck & { readonly app: string };
 
 export type HealthReader = Pick<HealthRecords, 'recordOf' | 'all' | 'healthOf' | 'unhealthy'>;
 

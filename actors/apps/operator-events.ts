@@ -28,7 +28,7 @@ export function operationStarted(app: string, id: number, operation: NewOperatio
   };
 }
 
-export interface OperationEnding {
+interface OperationEnding {
   readonly outcome: 'succeeded' | 'failed' | 'interrupted';
   readonly exitCode?: number | null;
   readonly signal?: string | null;

@@ -44,7 +44,7 @@ interface Proposal {
 }
 
 /** The id of the operation that the step has begun, or why the store has failed. */
-export type StepAnswer = Result<number | null, string>;
+type StepAnswer = Result<number | null, string>;
 
 type NeedsOf = (system: AnyActorRef['system']) => { readonly apps: AppStore; readonly log: GroveLog };
 

@@ -34,7 +34,7 @@ export interface ProbationNotes {
   passesAtEnd?: boolean;
 }
 
-export interface ImpliedFor {
+interface ImpliedFor {
   /** 0 if the app has no implied `for`. */
   readonly forMs: number;
   /** The time of the slowest probe that has passed. */

@@ -15,7 +15,7 @@ export interface ReducerScope {
   readonly timers: Timers;
 }
 
-export interface Reducer<State, Event, Input, Output> {
+interface Reducer<State, Event, Input, Output> {
   /** The inspector shows the actor under this name. */
   readonly id: string;
   begin(input: Input, system?: ReducerScope['system']): ReducerStep<State, Output>;
@@ -31,7 +31,7 @@ export interface ReducerStep<State, Output> {
   readonly outputs: readonly Output[];
 }
 
-export type ReducerSnapshot<State> = Snapshot<undefined> & {
+type ReducerSnapshot<State> = Snapshot<undefined> & {
   readonly context: State;
   readonly timers: Timers;
 };

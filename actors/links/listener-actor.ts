@@ -111,7 +111,7 @@ const lookEveryMs = 15_000;
 const jumpMs = 5_000;
 
 /** Notices that the machine slept, that its clock was set, or that its network changed, by looking now and then. Each look ends with `looked`. */
-export function watchWorld(
+function watchWorld(
   { clock, host }: { readonly clock: Clock; readonly host: Host },
   changed: (what: 'slept' | 'network' | 'clock') => void,
   inbox: Inbox,

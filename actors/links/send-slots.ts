@@ -22,7 +22,7 @@ assert(waitingPayloadsMax * versionLineBytesMax <= waitingBytesMax, 'the whole p
 assert(2 * highestLimits.lineBytesMax <= waitingBytesMax, 'payloads of the highest capacity get slots');
 
 /** The line of a payload, whole or as a patch. */
-export interface LineSize {
+interface LineSize {
   readonly bytes: number;
   readonly isWhole: boolean;
 }

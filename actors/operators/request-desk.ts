@@ -7,7 +7,7 @@ import type { Json, Refusal, Result } from '../../src/protocol/types.ts';
 
 export type SettledRequest = Result<{ readonly [key: string]: Json }, Refusal>;
 
-export interface RequestDesk {
+interface RequestDesk {
   /** Registers a request and sends it. `send` is null when the node accepts no more requests. */
   take(requestId: string, answer: (result: SettledRequest) => void, send: (() => void) | null): void;
   settle(settled: RequestSettled): void;

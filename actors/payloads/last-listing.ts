@@ -6,7 +6,7 @@ import type { Member, Payload, Refusal, Result, Version } from '../../src/protoc
 /** Payloads read per query. Few are needed, because the last payload but one usually lists a removed node. */
 const readAtOnce = 2;
 
-export interface LastListing {
+interface LastListing {
   readonly version: Version;
   readonly payload: Payload;
   /** The node as this payload lists it. */

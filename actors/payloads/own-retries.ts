@@ -5,7 +5,7 @@ import { askedBy, groupDigest, paramOfApp, retriesMax, retryId } from '../../src
 import type { Payload, Retry } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
-export interface OwnRetries {
+interface OwnRetries {
   readonly retries: readonly Retry[];
   /** The apps to retry. */
   readonly apps: readonly string[];

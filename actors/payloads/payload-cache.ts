@@ -41,7 +41,7 @@ export interface CachedPayload {
   readonly patch: PatchLine | null;
 }
 
-export interface PatchLine {
+interface PatchLine {
   /** Hash of the payload it patches. */
   readonly base: string;
   readonly line: Uint8Array;

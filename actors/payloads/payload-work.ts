@@ -53,7 +53,7 @@ export interface PayloadWork {
   authorOf(key: string, sha256: (bytes: Uint8Array) => string): string;
 }
 
-export interface PatchBounds {
+interface PatchBounds {
   readonly splicesMax: number;
   /** Undefined at the default capacity. */
   readonly capacityBytes: number | undefined;

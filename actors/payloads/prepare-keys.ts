@@ -23,7 +23,7 @@ const sharedTurnMembersMax = 500;
 /** A preview begins again after each version that is published meanwhile. */
 const roundsMax = publishQueueMax;
 
-export type KeyNeeds = Needs<'work' | 'reportedKey', 'store' | 'signer' | 'random' | 'clock'>;
+type KeyNeeds = Needs<'work' | 'reportedKey', 'store' | 'signer' | 'random' | 'clock'>;
 
 /** A change, with the options of its draft that decide which keys it needs. */
 interface PlannedDraft {

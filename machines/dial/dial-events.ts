@@ -75,11 +75,11 @@ export type AddressesChanged = {
 /** The machine slept, or its network changed, so addresses that failed may work now. */
 export type Wake = { readonly type: 'wake' };
 /** Peers report that this node was removed. The loop dials rarely until a peer accepts the node again. */
-export type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on: boolean };
+type RevocationSuspected = { readonly type: 'revocation.suspected'; readonly on: boolean };
 /** Save the changed rows of the address book now, because the node stops or changes groves. */
-export type BookFlush = { readonly type: 'book.flush' };
+type BookFlush = { readonly type: 'book.flush' };
 /** A takeover from the leader `replacing` waits for the members that can be reached; null: the wait has ended. */
-export type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
+type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
 export type ToDialLoop =
   | MembersSeek
   | MembershipChanged
@@ -137,7 +137,7 @@ export type FromDialLoop = MembersSought | LinkDialled | LinkRetire | BookSave |
 
 // Address → attempt.
 /** The handshake is done and showed the right fingerprint. The actor that takes the attempt's output owns the link. */
-export type AddressConnected = {
+type AddressConnected = {
   readonly type: 'address.connected';
   readonly linkId: string;
   readonly address: string;
@@ -145,7 +145,7 @@ export type AddressConnected = {
   readonly reached?: string;
 };
 /** This address gave no link. */
-export type AddressFailed = { readonly type: 'address.failed' } & AddressFailure;
+type AddressFailed = { readonly type: 'address.failed' } & AddressFailure;
 export type AddressToAttempt = AddressConnected | AddressFailed;
 
 /** The input of the actor that dials one address. Stopping the actor cancels the dial. */

@@ -17,9 +17,9 @@ export type NodeChanged = {
 /** The subscriber has just started, and needs an event for each open link. */
 export type LinksSubscribe = { readonly type: 'links.subscribe'; readonly subscriber: Subscriber };
 /** The links in the table were those of a links actor that failed: close them. */
-export type LinksInherit = { readonly type: 'links.inherit' };
+type LinksInherit = { readonly type: 'links.inherit' };
 /** The node stops: close every link, and accept no more. */
-export type LinksClose = { readonly type: 'links.close' };
+type LinksClose = { readonly type: 'links.close' };
 export type SupervisorToLinks = NodeChanged | LinksSubscribe | LinksInherit | LinksClose;
 
 // Links → supervisor.

@@ -69,7 +69,7 @@ function linksUp({ links }: LinkFacts): LinkEffect[] {
 }
 
 /** Members whose greeting a new publisher need not wait for, and the newer payloads that they claimed. */
-export function heardSoFar({ links, standing }: LinkFacts): LinkEffect[] {
+function heardSoFar({ links, standing }: LinkFacts): LinkEffect[] {
   const seq = standing?.version.seq ?? 0;
   const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
   return greeted.map((link) => ({

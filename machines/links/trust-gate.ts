@@ -7,13 +7,13 @@ import { callersOf, type LinkEffect, type LinkFacts, type LinkStep, toLinks } fr
 import type { NodeChanged } from './links-events.ts';
 
 /** A member's trust gate. If the leader can change, it admits former members too: a thief of the leader's key may have removed them. */
-export function trustOf({ members, version, succession }: Standing): TrustSet {
+function trustOf({ members, version, succession }: Standing): TrustSet {
   const trust = { type: 'trust.set' as const, members, seq: version.seq };
   return succession === undefined ? trust : { ...trust, admitsFormer: true };
 }
 
 /** A member accepts the members of the payload in force. */
-export function beginMembership({ standing }: LinkFacts): LinkStep {
+function beginMembership({ standing }: LinkFacts): LinkStep {
   if (standing === null) return nothing;
   return sending({ do: 'endpoint', event: trustOf(standing) });
 }

@@ -134,7 +134,7 @@ export function learnAddresses(
 }
 
 /** One row for each node, with its addresses in their order. */
-export function configuredRows(targets: JoinRequest['targets']): readonly SavedRow[] {
+function configuredRows(targets: JoinRequest['targets']): readonly SavedRow[] {
   return [...new Set(targets.map(({ fingerprint }) => fingerprint))].map((fingerprint) => {
     const addresses = targets
       .filter((target) => target.fingerprint === fingerprint)

@@ -75,7 +75,7 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
 }
 
 /** The events for operators about a payload that came from a peer. */
-export function reportTaken(context: SupervisorContext, event: PayloadApplied): readonly SupervisorEffect[] {
+function reportTaken(context: SupervisorContext, event: PayloadApplied): readonly SupervisorEffect[] {
   const receipt = event.isReceipt ? [received(event.fingerprint, event.standing.version.seq)] : [];
   return receipt.concat(reportApplied(event, null), reportReplaced(context, event));
 }

@@ -88,7 +88,7 @@ const paramField = z
     if (problem !== null) context.addIssue({ code: 'custom', path: ['default_value'], message: problem });
   });
 
-export function defaultProblem(param: AppParam): string | null {
+function defaultProblem(param: AppParam): string | null {
   if (param.default_value === null) return null;
   return param.secret
     ? 'cannot be there: whoever reads the definition could read the secret'

@@ -3,7 +3,7 @@ import { hideForms, secretMark } from '../protocol/index.ts';
 import { outputGap } from './rules/index.ts';
 import { byteForms, fromBytesText, toBytesText } from './secret-bytes.ts';
 
-export interface KeptOutput {
+interface KeptOutput {
   readonly output: string;
   readonly outputTruncated: boolean;
 }

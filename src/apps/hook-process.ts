@@ -18,7 +18,7 @@ import { startFailure } from './start-failure.ts';
 const readBurstBytesMax = 1_048_576;
 const readPauseMs = 50;
 
-export interface HookProcessOptions {
+interface HookProcessOptions {
   readonly clock: Clock;
   readonly environment: { readonly [name: string]: string };
   /** The id of the command's `user`, to which the program switches after its start. */

@@ -9,7 +9,7 @@ import { switchDoubt } from './template-doubts.ts';
 import { readTemplate, type Template } from './template-syntax.ts';
 import { windowProblems } from './window-problems.ts';
 
-export interface ResolvedParam {
+interface ResolvedParam {
   readonly name: string;
   /** The grove param that it follows. */
   readonly follows?: string;
@@ -26,7 +26,7 @@ export interface ResolvedApp {
   readonly problems: readonly AppProblem[];
 }
 
-export interface MemberValues {
+interface MemberValues {
   readonly values: ReadonlyMap<string, Value>;
   /** Null for a member that does not exist yet. */
   readonly label: string | null;

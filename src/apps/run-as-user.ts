@@ -7,7 +7,7 @@ import { findAccount } from '../files/index.ts';
 import type { HookRun, HookStartFailure } from '../ports/index.ts';
 import { missingPart } from './start-failure.ts';
 
-export interface Launch {
+interface Launch {
   readonly run: HookRun;
   readonly environment: { readonly [name: string]: string };
   /** The id of the command's `user`. */

@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module';
 
-export interface SystemCalls {
+interface SystemCalls {
   /** Collects a child that has ended. True when there was one. */
   reap(pid: number): boolean;
   /** Names of the extended attributes of a file; a link is followed. Throws with the system's code. */

@@ -3,7 +3,7 @@ import type { ActionFailure, ActionOutcome, HookEnd, HookRunner } from '../ports
 import { denied, failed } from './action-failure.ts';
 import { reportsDeniedRights } from './rules/index.ts';
 
-export interface SystemProgram {
+interface SystemProgram {
   readonly id: string;
   readonly command: readonly string[];
   readonly timeoutMs: number;

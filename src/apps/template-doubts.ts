@@ -4,7 +4,7 @@ import type { AppParam } from './rules/app-types.ts';
 import { falseFlag, trueFlag } from './template.ts';
 import { bracesHint, everyPart, lineAt, type Section, show, type Template } from './template-syntax.ts';
 
-export interface TemplateDoubt {
+interface TemplateDoubt {
   /** Of the template, from 1. */
   readonly line: number;
   readonly message: string;

@@ -7,7 +7,7 @@ import { fingerprintFileName, keyFileName } from '../transport/index.ts';
 
 export const databaseFileName = 'grove.db';
 
-export interface NodeFile {
+interface NodeFile {
   readonly name: string;
   readonly bytesMax: number;
   /** Bits that a restored file may have at most. */
@@ -15,7 +15,7 @@ export interface NodeFile {
 }
 
 /** Beside the database. Other files are made again by a start, or belong to the machine. */
-export const smallFiles: readonly NodeFile[] = [
+const smallFiles: readonly NodeFile[] = [
   { name: secretKeyFileName, bytesMax: 4_096, modeMax: 0o600 },
   { name: keysFileName, bytesMax: 262_144, modeMax: 0o644 },
   { name: 'seedling.yaml', bytesMax: 65_536, modeMax: 0o644 },

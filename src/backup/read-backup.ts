@@ -7,7 +7,7 @@ import { type ArchivedFile, archiveBytesMax, unpackArchive, verifyArchive } from
 import { BackupError } from './backup-error.ts';
 import { databaseFileName } from './node-files.ts';
 
-export interface ReadBackupOptions {
+interface ReadBackupOptions {
   readonly file: string;
   readonly passphrase: string | null;
   /** The empty directory that gets the database. */

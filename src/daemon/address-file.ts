@@ -25,14 +25,14 @@ export const addressFileRetryMs = 5_000;
 
 const spareName = 'reserve.address';
 
-export interface AddressFile {
+interface AddressFile {
   /** The problem to report while the file cannot be written. */
   problems(): readonly Problem[];
   /** Stops writing the file and removes it. */
   remove(): void;
 }
 
-export interface AddressFileOptions {
+interface AddressFileOptions {
   readonly dataDir: string;
   readonly listening: readonly string[];
   readonly clock: Clock;

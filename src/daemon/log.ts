@@ -4,13 +4,13 @@ import { journalLine } from './program/journal.ts';
 import { logOutput, logStream } from './program/log-output.ts';
 
 export const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const;
-export type LogLevel = (typeof logLevels)[number];
+type LogLevel = (typeof logLevels)[number];
 
 /** `auto`: readable text on a terminal and in the journal, otherwise JSON. */
 export const logFormats = ['auto', 'json'] as const;
-export type LogFormat = (typeof logFormats)[number];
+type LogFormat = (typeof logFormats)[number];
 
-export interface LogTarget {
+interface LogTarget {
   readonly terminal: boolean;
   readonly journal?: boolean;
   readonly format?: LogFormat;

@@ -16,7 +16,7 @@ export interface DemoOptions {
   readonly stepMsMax: number;
 }
 
-export type ParsedArguments =
+type ParsedArguments =
   | { readonly kind: 'run'; readonly options: DemoOptions }
   /** Help that was asked for. */
   | { readonly kind: 'help'; readonly text: string }

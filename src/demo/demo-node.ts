@@ -19,7 +19,7 @@ export interface Cast {
 
 const askEveryMs = 50;
 
-export interface DemoNodeOptions {
+interface DemoNodeOptions {
   readonly name: string;
   /** Holds the node's data directory and its log. */
   readonly directory: string;

@@ -5,7 +5,7 @@ import type { Applied } from './event-watch.ts';
 /** Changes that some nodes still lack; a node that skipped one never reports it. */
 const unfinishedMax = 64;
 
-export interface LiveWatch {
+interface LiveWatch {
   /** Starts the reports. Before that, the demo reports its own changes. */
   begin(): void;
   note(node: DemoNode, applied: Applied): void;

@@ -26,7 +26,7 @@ export interface Report {
   seen(seq: number, paramsChanged: readonly string[], ms: number): void;
 }
 
-export interface ReportOptions {
+interface ReportOptions {
   readonly write: (text: string) => void;
   readonly colours: boolean;
   /** The width of the terminal. Absent for a pipe. */

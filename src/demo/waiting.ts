@@ -1,7 +1,7 @@
 /** Waits with a time-out and an abort signal. */
 import { DemoError } from './demo-error.ts';
 
-export interface WaitLimits {
+interface WaitLimits {
   readonly msMax: number;
   readonly signal: AbortSignal;
   /** The error message after the time-out. */

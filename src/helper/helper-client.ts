@@ -19,7 +19,7 @@ export interface HelperClient {
   close(): void;
 }
 
-export interface HelperClientOptions {
+interface HelperClientOptions {
   readonly clock: HelperWatchParts['clock'];
   /** With the reason when the helper has fallen silent, and with null when it answers again. */
   readonly changed: (silence: string | null) => void;

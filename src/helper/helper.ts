@@ -34,7 +34,7 @@ import {
 
 export const helperDirectoryDefault = '/var/lib/seedling-helper';
 
-export interface HelperOptions
+interface HelperOptions
   extends Pick<OwnChangesOptions, 'clock' | 'environment' | 'warn'>,
     Pick<UserChangesOptions, 'program'> {
   /** Where root installs definitions. */

@@ -52,7 +52,7 @@ import type { NotedOwners } from './noted-owners.ts';
 import { pathProblem } from './trusted-paths.ts';
 import { type Environment, judgeSystemApp } from './user-changes.ts';
 
-export interface SignedAppsOptions {
+interface SignedAppsOptions {
   /** Only this process's user can write it. */
   readonly directory: string;
   readonly environment: Environment;
@@ -62,7 +62,7 @@ export interface SignedAppsOptions {
 }
 
 /** The local app of the same name. `path` is null when no file brings it back at the next start. */
-export interface LocalApp {
+interface LocalApp {
   readonly path: string | null;
   readonly definition: AppDefinition;
 }

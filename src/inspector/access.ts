@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import { parseAddress } from '../protocol/index.ts';
 import { endedSessionsMax, renewedSessionsMax, sessionMs } from './limits.ts';
 
-export interface AccessOptions {
+interface AccessOptions {
   readonly token: string;
   /** Of the node. It names the cookie: browsers do not keep the cookies of two nodes on one machine apart. */
   readonly fingerprint: string;
@@ -25,7 +25,7 @@ export interface Session {
   readonly endsAt: number;
 }
 
-export type AccessRefusal = { readonly status: number; readonly message: string };
+type AccessRefusal = { readonly status: number; readonly message: string };
 
 export interface Access {
   /** Refuses requests with an unknown host or from another site, even with a valid session. Null: the request is allowed. */

@@ -249,17 +249,17 @@ interface RecordBase {
   readonly at: number;
 }
 
-export type ActorStarted = RecordBase & { readonly kind: 'started'; readonly actor: ActorRecord };
+type ActorStarted = RecordBase & { readonly kind: 'started'; readonly actor: ActorRecord };
 
 /** The actor is gone; forget it once it was shown. */
-export type ActorEnded = RecordBase & {
+type ActorEnded = RecordBase & {
   readonly kind: 'ended';
   readonly actor: string;
   readonly status: 'done' | 'error' | 'stopped';
 };
 
 /** An event was put into an actor's mailbox. */
-export type EventSent = RecordBase & {
+type EventSent = RecordBase & {
   readonly kind: 'event';
   /**
    * The sender. Null for events from outside the actors, such as an operator's request. The same as `to` for a
@@ -316,7 +316,7 @@ export const gossipRowsMax = 9;
 export type PeerRow<Kind> = Kind & { readonly fingerprint: string | null; readonly count: number };
 
 /** One direction of a link: its receiver chooses the mode. `newest` is what this node did with the newest version there. */
-export type TreeRow = PeerRow<{
+type TreeRow = PeerRow<{
   readonly mode: 'eager' | 'lazy';
   readonly newest: TreeView['links'][number]['newest'];
 }>;

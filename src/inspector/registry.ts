@@ -24,7 +24,7 @@ export interface MetricsParts {
   readonly publishTimes: PublishTimes;
 }
 
-export interface MetricValues {
+interface MetricValues {
   readonly counts: ReadonlyMap<string, number>;
   /** Status and rollout are read once for each scrape. */
   readonly status: () => GroveStatus;

@@ -20,7 +20,7 @@ export interface OperatedNode extends Pick<RemoteNode, 'openFeed'> {
   endedBy?(): string | null;
 }
 
-export interface RemotePageOptions {
+interface RemotePageOptions {
   readonly node: OperatedNode;
   /** Of 127.0.0.1; 0 for any free one. */
   readonly port: number;

@@ -18,7 +18,7 @@ import { declaredBytes, readBody } from './request-body.ts';
 import { answerCompressed, answerJson, answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
 import { NodeUnreachable, PageEnded, type Subject } from './subject.ts';
 
-export interface RouteParts {
+interface RouteParts {
   readonly subject: Subject;
   readonly clock: Clock;
   readonly readOnly: boolean;
@@ -232,7 +232,7 @@ async function serveMonitoring(call: Call): Promise<void> {
 }
 
 /** The page for a browser without a session: plain HTML that explains how to sign in. */
-export const signInPage = `<!doctype html>
+const signInPage = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">

@@ -1,7 +1,7 @@
 /** What the signer needs of a native Ed25519 library. The signer checks the form of keys and signatures before each call. */
 import type { KeyObject } from 'node:crypto';
 
-export type SignWithKey = (message: Uint8Array) => Buffer;
+type SignWithKey = (message: Uint8Array) => Buffer;
 
 /** Must check RFC 8032's equation without the cofactor, so that all nodes agree about each signature. */
 export type VerifyWithKey = (signature: Uint8Array, message: Uint8Array) => boolean;

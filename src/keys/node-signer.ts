@@ -12,7 +12,7 @@ import { openssl } from './openssl.ts';
 import { isVersion, signVersion } from './sign-version.ts';
 
 /** The key pair of a node. */
-export interface KeyPair {
+interface KeyPair {
   /** The raw public key, 64 lowercase hex digits. */
   readonly publicKey: string;
   /** Lowercase hex SHA-256 of the public key's SubjectPublicKeyInfo DER. */

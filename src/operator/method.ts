@@ -90,7 +90,7 @@ type FieldsOf<Value> = Value extends readonly (infer Row)[] ? keyof Row : keyof 
  * Ties a schema to a handler, so that a handler only ever sees parameters of its own shape. If `schema` is a function, it runs at
  * the first request: schemas take memory, and a node is asked for few of its methods.
  */
-export function defineMethod<Schema extends z.ZodType>(
+function defineMethod<Schema extends z.ZodType>(
   name: string,
   schema: Schema | (() => Schema),
   handle: (call: MethodCall, params: z.infer<Schema>) => MethodOutcome | Promise<MethodOutcome>,

@@ -110,7 +110,7 @@ export function readerNotes(before: Payload, after: Payload): readonly string[] 
 
 // g[impl secret.left-group]
 /** One sentence for each set of secrets that members could read until they left a group or lost a role with this change. */
-export function formerReaderNotes(before: Payload, after: Payload): readonly string[] {
+function formerReaderNotes(before: Payload, after: Payload): readonly string[] {
   return describeReaders(after, lostReaders(before, after), 'could read').map(
     (text) => `${text}: set new values, and change them where they are used.`,
   );

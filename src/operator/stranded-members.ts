@@ -115,7 +115,7 @@ export function strandedWithout(
 }
 
 /** The members that can be dialled. Where some have a public address, a private one serves its own site only. */
-export function hubsAmong(peers: readonly KnownPeer[]): readonly KnownPeer[] {
+function hubsAmong(peers: readonly KnownPeer[]): readonly KnownPeer[] {
   const dialable = peers.filter((peer) => dialledAt(peer).length > 0);
   const inPublic = dialable.filter(isInPublic);
   return inPublic.length > 0 ? inPublic : dialable;

@@ -12,7 +12,7 @@ import { hasLevels, readLevels } from './read-levels.ts';
 import { withTable } from './read-table.ts';
 import type { ParsedSettings } from './types.ts';
 
-export interface ParseOptions {
+interface ParseOptions {
   readonly flatten?: boolean | undefined;
   /** The version in force, whose lists of records `flatten` leaves whole. */
   readonly payload?: Payload | undefined;

@@ -16,7 +16,7 @@ export type SqlValue = string | number | Uint8Array | null;
 export type SqlParameter = SqlValue | { readonly [name: string]: SqlValue };
 
 /** `full`: a transaction is on the disk when it returns. `normal`: it survives a killed process, not a power failure. */
-export type Durability = 'full' | 'normal';
+type Durability = 'full' | 'normal';
 
 export interface ConnectionOptions {
   /** A file, or `:memory:`. */

@@ -5,7 +5,7 @@
 import { capacityBytesMax, payloadBytesLeaderMax, payloadBytesMax } from '../protocol/index.ts';
 
 /** The most payload bytes of the history's newest versions. */
-export const historyBytesMax = 64 * 1024 * 1024;
+const historyBytesMax = 64 * 1024 * 1024;
 
 // g[impl capacity.bounds]
 /** A patch needs its base in the history, so a larger grove keeps more. With the daily versions, it still has to fit a backup. */

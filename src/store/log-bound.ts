@@ -3,7 +3,7 @@ import type { DamageReport } from './damage.ts';
 import type { Writer } from './database.ts';
 import { limitSql } from './limits.ts';
 
-export interface BoundedLog {
+interface BoundedLog {
   /** Its primary key is `sequence`, without gaps. */
   readonly table: string;
   /** The columns of text that count towards `bytesMax`. */

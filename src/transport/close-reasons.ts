@@ -12,7 +12,7 @@ const notOfferedAlert = 120;
 /** The transport's own refusal of a connection (RFC 9000, section 20.1). */
 const connectionRefused = 0x2;
 
-export const protocolNotOffered = 'the peer does not offer this protocol';
+const protocolNotOffered = 'the peer does not offer this protocol';
 
 /** The reason that goes with `ok` when a connection is given up for the other carrier. The dialler acts on this very text. */
 export const longPacketsReason = 'long-packets-dropped';

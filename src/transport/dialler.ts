@@ -15,7 +15,7 @@ import { type HostPort, parseHostPort } from './tcp/proxy-tunnel.ts';
 import type { CarrierName, Connection, DialTarget } from './types.ts';
 import type { Wire } from './wire.ts';
 
-export interface DialCallbacks {
+interface DialCallbacks {
   connected(connection: Connection): void;
   failed(failure: DialFailure): void;
 }
@@ -23,7 +23,7 @@ export interface DialCallbacks {
 type Handshake = Pick<WireTarget, 'alpn' | 'isUnpinned' | 'unreachable'>;
 
 /** Begins a handshake over TCP through the proxy. */
-export type ProxyDial = (to: HostPort, handshake: Handshake) => Wire;
+type ProxyDial = (to: HostPort, handshake: Handshake) => Wire;
 
 /** How one carrier reaches the address of a dial. */
 interface Route {

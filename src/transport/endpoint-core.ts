@@ -13,7 +13,7 @@ import { TurnQueue } from './turn-queue.ts';
 /** QUIC's default `max_ack_delay`, which is part of every retransmission time-out (RFC 9002, section 6.2.1). */
 const acknowledgementDelayMsMax = 25;
 
-export interface CoreOptions {
+interface CoreOptions {
   readonly identity: Identity;
   readonly limits: TransportLimits;
   readonly timers: CountedTimers;

@@ -242,7 +242,7 @@ let loading: Promise<Result<QuicModule, string>> | null = null;
  * so that programs without one do not need it.
  * Gives the carrier's code, or why this machine has no QUIC. Tried once in the life of the process.
  */
-export function loadQuic(): Promise<Result<QuicModule, string>> {
+function loadQuic(): Promise<Result<QuicModule, string>> {
   loading ??= load();
   return loading;
 }

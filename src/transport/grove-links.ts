@@ -46,7 +46,7 @@ const streamsPerConnectionMax = 3;
 
 // t[impl link.renewal]
 /** A connection is replaced before a peer that completed a handshake can wear it out. */
-export const linkRenewalDefault: LinkRenewal = { ageMsMax: 24 * 60 * 60_000, bytesMax: 64 * 1_048_576 };
+const linkRenewalDefault: LinkRenewal = { ageMsMax: 24 * 60 * 60_000, bytesMax: 64 * 1_048_576 };
 
 export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions = {}): GroveLinks {
   const { timers = systemTimers, firstStreamMs = firstStreamMsDefault } = options;

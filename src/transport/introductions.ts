@@ -26,7 +26,7 @@ const lookMs = 15_000;
 
 type ProvenCapacity = (fingerprint: string, roster: Uint8Array) => number | undefined;
 
-export interface IntroductionOffer {
+interface IntroductionOffer {
   trust(fingerprint: string): TrustVerdict;
   lineFor(fingerprint: string): Uint8Array | null;
   readonly roster?: (() => Uint8Array | null) | undefined;

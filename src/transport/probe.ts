@@ -40,7 +40,7 @@ export async function probeFingerprint(
 }
 
 /** Where an endpoint that only dials `address` listens: any free port, of the family that is needed. */
-export function dialOnlyListen(address: string): string {
+function dialOnlyListen(address: string): string {
   const target = parseAddress(address);
   if (target?.family === 6) return target.kind === 'loopback' ? '[::1]:0' : '[::]:0';
   return target?.kind === 'loopback' ? '127.0.0.1:0' : '0.0.0.0:0';

@@ -14,7 +14,7 @@ export interface Refusal {
   readonly counter: 'untrusted' | 'connections_max' | 'fingerprint_max';
 }
 
-export interface RegistryOptions {
+interface RegistryOptions {
   readonly limits: TransportLimits;
   monotonicMs(): number;
   /** The list of protocols, or what they allow, is another one. */

@@ -5,14 +5,14 @@
 import type { LinkClosed } from '../ports/transport.ts';
 import type { TransportLog } from './log.ts';
 
-export interface RefusedConnection {
+interface RefusedConnection {
   readonly address: string;
   /** Empty when the handshake ended before the protocol was known. */
   readonly alpn: string;
   readonly fingerprint: string;
 }
 
-export interface RefusalLogOptions {
+interface RefusalLogOptions {
   readonly log: TransportLog;
   readonly linesPerMinuteMax: number;
   monotonicMs(): number;

@@ -11,7 +11,7 @@ const scratch = new Uint8Array(65_536);
 /** Ids of broken streams that a wire may still mention. */
 const brokenIdsMax = 256;
 
-export interface StreamTableOptions {
+interface StreamTableOptions {
   readonly direction: 'inbound' | 'outbound';
   /** Bidirectional streams the peer may have open. */
   readonly peerStreamsMax: number;

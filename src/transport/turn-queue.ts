@@ -3,7 +3,7 @@
  * together, and written data leaves in the same turn of the event loop.
  */
 
-export interface Attended {
+interface Attended {
   attend(): void;
 }
 

@@ -8,7 +8,7 @@
 
 import type { AppConfirm } from './app-types.ts';
 
-export type HealthVerdict = 'unchecked' | 'healthy' | 'unhealthy';
+type HealthVerdict = 'unchecked' | 'healthy' | 'unhealthy';
 
 export interface FailedCheck {
   /** Grove's own words, such as the exit code or a time-out. */
@@ -102,7 +102,7 @@ export function recentFailures({ checks }: HealthRecord): number {
 }
 
 /** Why an app is checked more often than `every` says. */
-export interface CheckTrigger {
+interface CheckTrigger {
   /** The member tries a change, which may break this app. */
   readonly isInTrial: boolean;
   /** The trial changes only other apps. This app's check may have a rate limit, so only a failed one is repeated early. */

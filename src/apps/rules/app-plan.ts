@@ -101,7 +101,7 @@ export interface AppPlan {
   readonly run: PlannedRun | null;
 }
 
-export interface PlannedRun {
+interface PlannedRun {
   readonly reason: HookReason;
   readonly attempt: number;
   /** The newest payload number among the grove changes in this plan. */

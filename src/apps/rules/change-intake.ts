@@ -126,7 +126,7 @@ export function isAwaited(assignment: AssignmentState | null | undefined): boole
   return assignment?.is === 'offered' || assignment?.is === 'accepted' || assignment?.is === 'withdrawn';
 }
 
-export function keepsValuesWaiting(assignment: AssignmentState | null): boolean {
+function keepsValuesWaiting(assignment: AssignmentState | null): boolean {
   return isAwaited(assignment) || (assignment?.is === 'refused' && assignment.refusal.isUnanswered === true);
 }
 

@@ -172,7 +172,7 @@ export function hasSameSignedContent(one: AppDefinition, other: AppDefinition): 
 }
 
 /** True for two definitions with the same signed text, and for two local definitions. */
-export function hasSameDigest(one: AppDefinition, other: AppDefinition): boolean {
+function hasSameDigest(one: AppDefinition, other: AppDefinition): boolean {
   return one.signed?.digest === other.signed?.digest;
 }
 

@@ -42,7 +42,7 @@ export function paramVariable(name: string): string {
 }
 
 /** The variable with the earlier value of a changed param. */
-export function oldParamVariable(name: string): string {
+function oldParamVariable(name: string): string {
   return `OLD_${paramVariable(name)}`;
 }
 

@@ -10,7 +10,7 @@ import type {
   HookReason,
 } from './app-types.ts';
 
-export type OperationStep =
+type OperationStep =
   | { readonly kind: 'render'; readonly render: AppRender }
   | { readonly kind: 'migrate'; readonly command: AppCommand }
   | { readonly kind: 'command'; readonly command: AppCommand }

@@ -13,7 +13,7 @@ import type { AssignmentState } from './change-intake.ts';
 import { hasSameSignedContent } from './definition-change.ts';
 
 /** The grove's pending definition and values for an app. */
-export interface GroveNews {
+interface GroveNews {
   readonly assignment: AssignmentState | null;
   /** For all pending values. */
   readonly plan: Pick<AppPlan, 'values' | 'progress'>;

@@ -8,7 +8,7 @@ import { isParamKind, isSecretKind } from '../../protocol/index.ts';
 import type { Result } from '../../protocol/types.ts';
 import { alwaysOpen, dayMinutes, dayNames, modulo, type WindowHours, weekMinutes } from './window-hours.ts';
 
-export interface ReadHours {
+interface ReadHours {
   readonly ok: true;
   /** Empty for `never`. */
   readonly value: WindowHours;

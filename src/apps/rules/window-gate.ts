@@ -23,7 +23,7 @@ import {
 export type WindowGate = 'withhold' | 'defer' | 'roll-back';
 
 /** The app without the grove's news. */
-export interface StoredState {
+interface StoredState {
   readonly isLastGood: boolean;
   /** Its `prepare` has just succeeded, or its steps were cut short. */
   readonly isHalfDone: boolean;

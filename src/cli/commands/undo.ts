@@ -15,7 +15,7 @@ import { type VersionName, versionName, versionParams } from '../version-name.ts
 import { wholeNumber } from './grove.ts';
 import { answerWarnings, finishPublish } from './rollout.ts';
 
-export function addUndoCommand(parent: Command, run: Run): void {
+function addUndoCommand(parent: Command, run: Run): void {
   const undo = parent
     .command('undo')
     .description('undo (roll back) what one version changed, and nothing else (leader only)')

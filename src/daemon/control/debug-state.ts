@@ -9,7 +9,7 @@ import type { Json } from '../../protocol/types.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { systemClock } from '../system-ports.ts';
 
-export interface DebugParts {
+interface DebugParts {
   readonly system: GroveSystem;
   readonly endpoint: Endpoint;
   readonly configuration: { readonly [setting: string]: Json };

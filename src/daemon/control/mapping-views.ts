@@ -17,7 +17,7 @@ export function mappingViews(apps: GroveStore['apps'], sources: Sources): readon
   });
 }
 
-export interface MappedApp {
+interface MappedApp {
   readonly toldGeneration: number;
   /** The app's word for a value that it has not run with. */
   readonly undelivered: AppStatus['mapping'];
@@ -56,7 +56,7 @@ function namesOf({ app, appParam, groveParam, appliedSeq }: MappingRow) {
 
 // g[impl mapping.states]
 /** The state of a mapping, derived from its waiting change, its last refusal and the values that the app received. */
-export function stateOfMapping(
+function stateOfMapping(
   { app, appParam, groveParam, appliedSeq, pendingSeq, misfit }: MappingRow,
   mappedApp: MappedApp | null,
 ): { readonly state: MappingState; readonly last_error: string | null } {

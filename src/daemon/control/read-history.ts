@@ -22,7 +22,7 @@ const limitDefault = 20;
 /** Versions that `entriesDown` reads at a time. */
 const versionsAtOnce = 10;
 
-export interface HistoryWanted {
+interface HistoryWanted {
   readonly limit?: number;
   /** Exclusive. */
   readonly beforeSeq?: number;

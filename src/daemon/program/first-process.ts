@@ -13,7 +13,7 @@ const lookMs = 1_000;
 const partingMs = 2_000;
 const partingLookMs = 50;
 
-export interface FirstProcess {
+interface FirstProcess {
   /** Sends SIGTERM to all other processes of the container and waits a short time for them. */
   close(): Promise<void>;
 }

@@ -16,7 +16,7 @@ const retryMs = 100;
 const lastWordsMs = 100;
 const lastWordsLookMs = 5;
 
-export interface LogOutput {
+interface LogOutput {
   write(line: string): void;
 }
 

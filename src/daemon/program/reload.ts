@@ -9,7 +9,7 @@ import type { ReloadableNode } from '../node.ts';
 import { settingRows, valueIn } from '../settings-table.ts';
 import { type Configuration, ConfigurationError } from './configuration.ts';
 
-export interface ReloadOptions {
+interface ReloadOptions {
   /** The configuration with which the node started. */
   readonly configuration: Configuration;
   /** Reads every source again. Throws `ConfigurationError`. */

@@ -2,7 +2,7 @@
 import { printable } from '../../protocol/index.ts';
 import type { Manifest, SourceFile } from './manifest.ts';
 
-export type FileChanges = { readonly [Kind in 'added' | 'changed' | 'deleted']: readonly string[] };
+type FileChanges = { readonly [Kind in 'added' | 'changed' | 'deleted']: readonly string[] };
 
 export const namedFilesMax = 10;
 const pathCharactersMax = 120;

@@ -6,7 +6,7 @@
  * table lacks, the chart is laid out automatically, and `test/inspector/charts.test.ts` fails.
  */
 
-export interface Arrangement {
+interface Arrangement {
   /** By the path of a state; '' is the machine. */
   readonly states: {
     readonly [path: string]: readonly [x: number, y: number, width: number, height: number];

@@ -3,7 +3,7 @@
  * without imports, for the build, the page and the terminal.
  */
 
-export type StateKind = 'atomic' | 'compound' | 'parallel' | 'final' | 'history';
+type StateKind = 'atomic' | 'compound' | 'parallel' | 'final' | 'history';
 
 /** One transition of one state, as the machine defines it. */
 export interface ChartTransition {

@@ -2,7 +2,7 @@
 
 export const fontSize = 12;
 /** Advance width of the page's monospaced font, which is the same for every character and weight. */
-export const characterWidth = fontSize * 0.632;
+const characterWidth = fontSize * 0.632;
 export const lineHeight = 17;
 export const nameHeight = 26;
 export const padding = 10;

@@ -25,7 +25,7 @@ import { gossipOf } from './gossip.ts';
 import { isLoggedFailure } from './logged-failures.ts';
 import { contextOf } from './records.ts';
 
-export interface FeedHubOptions {
+interface FeedHubOptions {
   readonly supervisor: unknown;
   readonly control: NodeControl;
   readonly fingerprint: string;
@@ -224,9 +224,7 @@ export class FeedHub {
 /** The first digits of an event's id are its milliseconds, in base 36. */
 const idTimeDigits = 9;
 
-export function eventRecordOf(
-  delivery: Exclude<EventDelivery, { kind: 'caught-up' }>,
-): EventRecord | EventGap {
+function eventRecordOf(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): EventRecord | EventGap {
   if (delivery.kind === 'gap') return { type: 'gap', from: delivery.from, to: delivery.to };
   const { id, type, timestamp, actor, data } = delivery.event;
   const at = Number.parseInt(id.slice(0, idTimeDigits), 36);

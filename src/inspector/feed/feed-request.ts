@@ -56,7 +56,7 @@ export function readRequests(
 }
 
 /** Null for anything else. */
-export function parseFeedRequest(bytes: Uint8Array): FeedRequest | null {
+function parseFeedRequest(bytes: Uint8Array): FeedRequest | null {
   const json = parseStrictJson(bytes);
   if (!json.ok) return null;
   const request = schema.safeParse(json.value);

@@ -13,7 +13,7 @@ import { readRequests } from './feed-request.ts';
 import { relayFeed } from './relay-feed.ts';
 import { attachTool } from './stately.ts';
 
-export interface FeedParts {
+interface FeedParts {
   /** Null where no node runs in this process. Feeds then come from `remote`, or there are none. */
   readonly hub: FeedHub | null;
   readonly remote?: RemoteNode | undefined;

@@ -4,7 +4,7 @@ import { makePatch } from './make-patch.ts';
 import type { ReadQuery } from './read-query.ts';
 import type { Rounds, RoundTaker } from './rounds.ts';
 
-export interface PageSocket {
+interface PageSocket {
   send(frame: FeedFrame): void;
   /** The page has not read what it was sent before. */
   isFull(): boolean;

@@ -29,7 +29,7 @@ const unreviewedMax = 10;
 
 // i[impl grove.undone]
 /** `/grove/undone`: changes that members held and that the grove went on without. */
-export const undoneMethods = [
+const undoneMethods = [
   implement('/grove/undone', ({ control }) => control.undone()),
   implement('/grove/undone/dismiss', async (call, { hash }) => {
     const key = dismissLegacy(call, hash);

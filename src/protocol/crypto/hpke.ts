@@ -18,7 +18,7 @@ export interface Sealing {
   hmacSha256(key: Uint8Array, message: Uint8Array): Uint8Array;
 }
 
-export interface OneTimeAgreement {
+interface OneTimeAgreement {
   /** The public half of the key pair. */
   readonly sent: Uint8Array;
   /** What the private half shares with the public key. */
@@ -34,7 +34,7 @@ const version = encoder.encode('HPKE-v1');
 const kemSuite = concatBytes(encoder.encode('KEM'), Uint8Array.of(0, 0x20));
 const suite = concatBytes(encoder.encode('HPKE'), Uint8Array.of(0, 0x20, 0, 1, 0, 3));
 
-export interface HpkeContext {
+interface HpkeContext {
   readonly info: Uint8Array;
   /** Authenticated with the message. */
   readonly aad?: Uint8Array;

@@ -7,7 +7,7 @@ import { decodeHex, encodeHex, isHex } from '../encoding/hex.ts';
 import type { Result } from '../types.ts';
 import { sha256Hex } from './hash.ts';
 
-export type KeyRefusal = 'malformed' | 'non_canonical' | 'small_order';
+type KeyRefusal = 'malformed' | 'non_canonical' | 'small_order';
 export type SignatureRefusal = 'malformed' | 'unreduced' | 'small_order';
 
 /** Everything of an Ed25519 SubjectPublicKeyInfo that stands before the 32 bytes of the key. */

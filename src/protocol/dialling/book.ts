@@ -16,13 +16,13 @@ import {
 } from './dial-limits.ts';
 import { normalisePeerAddress, parseNamedAddress } from './named-address.ts';
 
-export type AddressSource = 'configured' | 'verified' | 'hint';
+type AddressSource = 'configured' | 'verified' | 'hint';
 
 /**
  * Whether an address can be dialled. `dialled`: a dial of this node reached the member there. `marked`: a hint says that
  * a dial did. `source`: it is known only as the source of an inbound link, and may be the mapping of a NAT.
  */
-export type AddressReach = 'dialled' | 'marked' | 'source';
+type AddressReach = 'dialled' | 'marked' | 'source';
 
 export interface KnownAddress {
   /** Canonical text, `ip:port` or `[ip]:port`; one that is configured or that the peer advertises may be `name:port`. */
@@ -40,7 +40,7 @@ export interface KnownAddress {
  * `dialling`: an attempt is running. `settling`: the handshake is done and the peer has not accepted the link yet.
  * `resting`: the back-off after a failure.
  */
-export type DialPhase = 'idle' | 'dialling' | 'settling' | 'resting';
+type DialPhase = 'idle' | 'dialling' | 'settling' | 'resting';
 
 export interface BookRow {
   readonly addresses: readonly KnownAddress[];

@@ -8,7 +8,7 @@ import { type Book, type BookRow, isMarkShared, mayAnswer } from './book.ts';
 import { isTellable } from './judge-hints.ts';
 import { parseNamedAddress } from './named-address.ts';
 
-export interface PeersView {
+interface PeersView {
   readonly book: Book;
   readonly linked: Readonly<Record<string, unknown>>;
   readonly own: {

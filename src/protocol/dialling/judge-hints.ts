@@ -25,7 +25,7 @@ export interface HintContext {
   readonly addressesLeft: number;
 }
 
-export interface JudgedHints {
+interface JudgedHints {
   /** Canonical addresses that are news, each once. */
   readonly accepted: readonly { readonly fingerprint: string; readonly addresses: readonly string[] }[];
   /** Entries and addresses left out. */

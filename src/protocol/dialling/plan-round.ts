@@ -28,7 +28,7 @@ export interface DialTarget {
   readonly fingerprint: string;
 }
 
-export interface PlannedDial {
+interface PlannedDial {
   readonly fingerprint: string;
   /** In the order they are raced. */
   readonly targets: readonly DialTarget[];

@@ -33,7 +33,7 @@ interface WaysView extends ReachView {
   readonly waysIn: readonly WayIn[];
 }
 
-export const waysInMax = 16;
+const waysInMax = 16;
 /** The most addresses that are asked at once. Also the number of newest addresses that are asked more often than the rest. */
 export const introductionsMax = 4;
 /**

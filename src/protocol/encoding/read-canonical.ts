@@ -19,11 +19,7 @@ export function readCanonicalFields(bytes: Uint8Array, limits: Limits): JsonObje
   return fields === null ? null : readPrinted(`{${fields}}`, reprint, limits);
 }
 
-export function readPrinted(
-  text: string | null,
-  print: (value: Json) => string,
-  limits: Limits,
-): JsonObject | null {
+function readPrinted(text: string | null, print: (value: Json) => string, limits: Limits): JsonObject | null {
   if (text === null || !text.startsWith('{')) return null;
   const read = parseStrictText(text, limits);
   return read.ok && print(read.value.value) === text ? (read.value.value as JsonObject) : null;

@@ -18,14 +18,14 @@ export type JsonRefusalCode =
   | 'too_many_values';
 
 /** Why a text was refused. `at` is the position in UTF-16 units; null when the bytes are not valid text. */
-export interface JsonRefusal {
+interface JsonRefusal {
   readonly code: JsonRefusalCode;
   readonly message: string;
   readonly at: number | null;
 }
 
 /** The parsed value without its numeric top-level `nonce`, which is kept as digits. */
-export interface JsonWithNonce {
+interface JsonWithNonce {
   readonly value: Json;
   readonly nonce: string | null;
 }

@@ -76,7 +76,7 @@ export interface TreeLink {
  * How an announced payload should arrive: over the announcing link, which is eager, right after its greeting; over
  * another eager link, because this one is lazy; over either; or only after a graft.
  */
-export type Coming = 'over-this-link' | 'over-another' | 'over-either' | 'when-asked';
+type Coming = 'over-this-link' | 'over-another' | 'over-either' | 'when-asked';
 
 interface Announcer {
   readonly linkId: string;
@@ -196,7 +196,7 @@ export type TreeOutput =
 export type PayloadVerified = Extract<TreeEvent, { type: 'payload.verified' }>;
 type SendPayload = Extract<TreeOutput, { do: 'send-payload' }>;
 
-export interface TreeStep {
+interface TreeStep {
   readonly state: TreeState;
   readonly outputs: readonly TreeOutput[];
 }

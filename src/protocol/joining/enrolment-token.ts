@@ -17,7 +17,7 @@ export interface EnrolmentToken {
   readonly invite: Invite;
 }
 
-export const enrolmentTokenPrefix = 'grovetoken1:';
+const enrolmentTokenPrefix = 'grovetoken1:';
 const secretBytes = 32;
 const checksumBytes = 4;
 /** Base64url digits of the secret and its checksum. */

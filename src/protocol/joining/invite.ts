@@ -34,7 +34,7 @@ export interface Invite {
 }
 
 /** Why an invite is refused. `message` tells the operator what to do. */
-export interface InviteRefusal {
+interface InviteRefusal {
   readonly code:
     | 'not_an_invite'
     | 'other_version'

@@ -35,7 +35,7 @@ export interface TermsSigner extends GrantSigner {
 }
 
 /** Who leads after the change, and the fields about terms. Null: all stays as it is. */
-export type SuccessionDraft = { readonly leader_fp: string; readonly succession: Succession } | null;
+type SuccessionDraft = { readonly leader_fp: string; readonly succession: Succession } | null;
 type SuccessionResult = Result<SuccessionDraft, Refusal>;
 
 /** A hand-over that was not accepted can be withdrawn after this time. */

@@ -14,7 +14,7 @@ export interface GrantedLine {
   readonly line: string;
 }
 
-export type LeadingRight = 'former-leader' | 'earlier-grant';
+type LeadingRight = 'former-leader' | 'earlier-grant';
 
 export function grantedLines(succession: Succession): readonly GrantedLine[] {
   const line = parseLine(lineOf(succession));

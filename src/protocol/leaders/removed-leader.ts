@@ -32,7 +32,7 @@ export function recoveryKeyOrigin(held: Payload | null, next: Payload): Recovery
 }
 
 /** What a node remembers beside its payload in force. */
-export interface RemovalMemory {
+interface RemovalMemory {
   readonly alarm: RemovedLeader | null;
   /** The number of the payload that removed this key; undefined for a key that is not removed. */
   removedAtSeq(fingerprint: string): number | undefined;

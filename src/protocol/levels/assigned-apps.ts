@@ -21,7 +21,7 @@ export function appValues({ params, values, trial }: Payload): readonly Value[] 
 const appsAmong = memoized((values: readonly Value[]) => values.filter(isApp));
 
 /** Signed definitions by the names of their params. */
-export type AssignedApps = ReadonlyMap<string, string>;
+type AssignedApps = ReadonlyMap<string, string>;
 
 /** By payload, which never changes: the members are judged far more often than a payload is published. */
 const lookups = new WeakMap<Payload, (fingerprint: string) => AssignedApps>();

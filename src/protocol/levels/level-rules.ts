@@ -48,7 +48,7 @@ export function newcomerProblem(payload: Payload, groups: readonly string[]): Re
 
 // g[impl levels.group-names]
 /** What is wrong with the name of a group, to end a sentence that begins with the name; null when nothing is. */
-export function groupNameProblem(name: string): string | null {
+function groupNameProblem(name: string): string | null {
   const problem = labelProblem(name);
   if (problem !== null) return problem;
   if (name.includes(',')) return 'has a comma, which separates names in a list';

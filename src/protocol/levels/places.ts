@@ -179,7 +179,7 @@ export function differenceOf(from: readonly Value[], to: readonly Value[]): Pick
 }
 
 /** Strips the common prefix and suffix of two sorted lists. Most versions change at most one value, so little remains to compare. */
-export function withoutSameEnds(
+function withoutSameEnds(
   before: readonly Value[],
   after: readonly Value[],
 ): readonly [readonly Value[], readonly Value[]] {

@@ -39,7 +39,7 @@ export type CandidateVerdict =
   | { readonly kind: 'verify'; readonly seq: number; readonly leaderKey: string }
   | RefusedVerdict;
 
-export interface RefusedVerdict {
+interface RefusedVerdict {
   readonly kind: 'refuse';
   readonly reason: AbortReason;
   /** For logs and operators; holds nothing a peer wrote but checked ids and numbers. */
@@ -152,7 +152,7 @@ function leaderKeyOf(
   return refuse('leader_mismatch', 'the key that came with the version is not the one of the leader');
 }
 
-export interface VerifiedCandidate {
+interface VerifiedCandidate {
   /** As it was parsed, unknown fields included. */
   readonly payload: { readonly [key: string]: Json };
   /** From its digest. */

@@ -64,7 +64,7 @@ export function readReason(
   return { own: printable(own, reasonBytesMax), output: tellsLeader ? lines.join('\n') || own : null };
 }
 
-export interface ReasonPlace {
+interface ReasonPlace {
   /** The fingerprint of the report's author. */
   readonly author: string;
   readonly app: string;

@@ -69,7 +69,7 @@ export function newcomerKeys(change: Change): readonly string[] {
   );
 }
 
-export type SecretChange = Extract<Change, { kind: 'secret' }>;
+type SecretChange = Extract<Change, { kind: 'secret' }>;
 
 /** The payload that is being drafted. */
 export interface NextReaders {

@@ -46,7 +46,7 @@ export function agreementSecret(seed: Uint8Array): Uint8Array {
   return ed25519.utils.toMontgomerySecret(seed);
 }
 
-export interface Recipient {
+interface Recipient {
   readonly fp: string;
   /** The raw Ed25519 key in hex. */
   readonly publicKey: string;
@@ -120,7 +120,7 @@ function convertKeys(publicKeys: readonly string[]): readonly Uint8Array[] {
 }
 
 /** What is authenticated with a value. */
-export interface ValuePlace {
+interface ValuePlace {
   readonly groveId: string;
   readonly name: string;
   readonly kind: ParamKind;

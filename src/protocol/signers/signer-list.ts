@@ -66,7 +66,7 @@ export function parseAppSigners(text: string): AppSigners {
 }
 
 /** Reads a line of a `.pub` file, or a line of OpenSSH's allowed signers that has no options. */
-export function readSignerKey(line: string): Result<SignerKey, string> {
+function readSignerKey(line: string): Result<SignerKey, string> {
   const refuse = (reason: string) => ({ ok: false, reason }) as const;
   const words = line.trim().split(/\s+/);
   const at = words.findIndex(isSshKeyType);

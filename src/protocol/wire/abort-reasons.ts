@@ -4,7 +4,7 @@ import { printable } from '../encoding/printable.ts';
 import { peerTextCharactersMax } from '../limits.ts';
 import type { AbortReason, Json, KnownAbortReason, OtherAbortReason } from '../types.ts';
 
-export const knownAbortReasons: readonly KnownAbortReason[] = [
+const knownAbortReasons: readonly KnownAbortReason[] = [
   'grove_mismatch',
   'signature_invalid',
   'seq_regression',

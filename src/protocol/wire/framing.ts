@@ -7,12 +7,12 @@ import { lineBytesMaxOf } from './messages.ts';
 import { peekCapacity, peekType } from './peek-type.ts';
 
 /** Why the stream is closed. */
-export interface FramingRefusal {
+interface FramingRefusal {
   readonly code: 'line_too_long';
   readonly detail: string;
 }
 
-export interface PushedLines {
+interface PushedLines {
   /** Complete lines without their newlines, in order. The bytes belong to the caller; one chunk's lines may share its memory. */
   readonly lines: readonly Uint8Array[];
   /** The broken limit; null while all lines are valid. Lines before the invalid one are still returned. */

@@ -1,7 +1,7 @@
 /** Distinguishes a restarted peer from two machines with one key by the boot numbers in their hellos. */
 import { bootHistoryMax } from '../limits.ts';
 
-export interface BootVerdict {
+interface BootVerdict {
   /** The fingerprint's boot numbers, oldest first, to hand in the next time. */
   readonly history: readonly string[];
   /** An earlier boot number came back: a process does not return from the dead, so a second one holds the key. */

@@ -13,7 +13,7 @@ export interface PeerLink {
   readonly boot: string | null;
 }
 
-export interface LinkChoice {
+interface LinkChoice {
   /** The link to use; null while none is greeted. */
   readonly keep: string | null;
   /** Links to close as `duplicate`, after the grace that lets the peer come to the same answer. */

@@ -8,7 +8,7 @@ import type { Check, World } from '../world/world.ts';
 const name = 'ended-tokens-stay-ended';
 
 /** A token that a plan made. */
-export interface BookedToken {
+interface BookedToken {
   readonly issuer: SimulatedNode;
   readonly secret: string;
   readonly usesMax: number;

@@ -54,7 +54,7 @@ export interface JobProgress {
 }
 
 /** The run could not be made: a mistake in a plan's file, not enough memory. */
-export interface JobBroken {
+interface JobBroken {
   readonly kind: 'broken';
   readonly message: string;
 }

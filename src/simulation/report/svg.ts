@@ -10,7 +10,7 @@ export interface Series {
   readonly marked?: boolean;
 }
 
-export interface PlotOptions {
+interface PlotOptions {
   readonly title: string;
   readonly subtitle: string;
   readonly x: { readonly label: string; readonly log?: boolean };

@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs';
 import type { Played } from '../plan/index.ts';
 import type { TraceRecord } from '../world/trace.ts';
 
-export const traceFormat = 'grove-trace/1';
+const traceFormat = 'grove-trace/1';
 
-export interface TraceHead {
+interface TraceHead {
   readonly format: typeof traceFormat;
   readonly nodes: number;
   readonly seed: number;

@@ -25,7 +25,7 @@ function split(random: SeededRandom, nodes: number, with0: readonly number[], wi
   return [[0, ...with0, ...part]];
 }
 
-export const leaderDies: Scenario = {
+const leaderDies: Scenario = {
   name: 'leader-dies',
   about: 'The leader dies, a standby takes over and publishes; the old leader comes back and follows.',
   nodes: 6,
@@ -41,7 +41,7 @@ export const leaderDies: Scenario = {
   }),
 };
 
-export const bothSidesGoOn: Scenario = {
+const bothSidesGoOn: Scenario = {
   name: 'leader-both-sides',
   about: 'In a partition the leader goes on, on the small side, and a standby takes over on the other one.',
   nodes: 7,
@@ -59,7 +59,7 @@ export const bothSidesGoOn: Scenario = {
   }),
 };
 
-export const twoStandbysAtOnce: Scenario = {
+const twoStandbysAtOnce: Scenario = {
   name: 'standbys-at-once',
   about: 'Two standbys take over at the same time, reachable to each other or not.',
   nodes: 6,
@@ -80,7 +80,7 @@ export const twoStandbysAtOnce: Scenario = {
   }),
 };
 
-export const grantTakenBack: Scenario = {
+const grantTakenBack: Scenario = {
   name: 'grant-taken-back',
   about: 'A standby takes over with a grant that was taken back, and given again, while it heard nothing.',
   nodes: 6,
@@ -100,7 +100,7 @@ export const grantTakenBack: Scenario = {
   }),
 };
 
-export const recoveriesAtOnce: Scenario = {
+const recoveriesAtOnce: Scenario = {
   name: 'recoveries-at-once',
   about: 'The recovery key is used on two nodes at once, while the old leader goes on.',
   nodes: 6,
@@ -122,7 +122,7 @@ export const recoveriesAtOnce: Scenario = {
   }),
 };
 
-export const awayForThreeTerms: Scenario = {
+const awayForThreeTerms: Scenario = {
   name: 'away-for-three-terms',
   about:
     'A member is off while the grove is handed on three times, and the first leader is restored from a backup of before.',
@@ -148,7 +148,7 @@ export const awayForThreeTerms: Scenario = {
   }),
 };
 
-export const twoHandOvers: Scenario = {
+const twoHandOvers: Scenario = {
   name: 'two-hand-overs',
   about:
     'The grove is handed to a member that is off, and then to another one. The first member starts behind a cut line.',
@@ -172,7 +172,7 @@ export const twoHandOvers: Scenario = {
   }),
 };
 
-export const formerLeaderAgain: Scenario = {
+const formerLeaderAgain: Scenario = {
   name: 'former-leader-again',
   about:
     'A former leader takes the grove back while its successor goes on, and somebody joins with the successor’s invite.',
@@ -197,7 +197,7 @@ export const formerLeaderAgain: Scenario = {
   }),
 };
 
-export const groveOfTwo: Scenario = {
+const groveOfTwo: Scenario = {
   name: 'grove-of-two',
   about: 'Of two members one takes over, and the leader returns.',
   nodes: 2,
@@ -251,7 +251,7 @@ export const thief: Scenario = {
   },
 };
 
-export const foundedAgain: Scenario = {
+const foundedAgain: Scenario = {
   name: 'founded-again',
   about:
     'The leader is lost without a standby. A member founds the grove again, and the others join it, after a join that fails.',

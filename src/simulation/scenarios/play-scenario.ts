@@ -4,7 +4,7 @@ import { SeededRandom } from '../world/seeded-random.ts';
 import type { Violation } from '../world/world.ts';
 import type { ExpectedFailure, Scenario, Script } from './scenario.ts';
 
-export interface ScenarioOptions extends Omit<PlayOptions, 'plan' | 'nodes'> {
+interface ScenarioOptions extends Omit<PlayOptions, 'plan' | 'nodes'> {
   /** Default: the scenario's own number of nodes. */
   readonly nodes?: number;
   /** Played in place of the scenario's own plan: the same one with actions left out. */

@@ -7,7 +7,7 @@
 import type { PayloadCommit, PeerRow, ReportRow, StoredEvent } from '../../ports/index.ts';
 import type { NodeStore } from '../../store/index.ts';
 
-export const waitingWritesMax = 256;
+const waitingWritesMax = 256;
 
 export function withBatchedWrites(store: NodeStore): NodeStore {
   const commits: PayloadCommit[] = [];

@@ -21,7 +21,7 @@ export interface Program {
 export type ParamValues = { readonly [param: string]: string | null };
 
 /** Sees programs come and go. */
-export interface ProgramWatch {
+interface ProgramWatch {
   readonly began?: (program: Program) => void;
   readonly ended?: (program: Program, how: 'well' | 'badly' | 'stopped') => void;
 }

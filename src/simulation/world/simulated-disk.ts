@@ -10,17 +10,11 @@ import type { UnflushedWrites } from './unflushed-writes.ts';
 /** The moments of a process at which it can be made to die, around a payload. */
 export const payloadPoints = ['signing', 'verifying', 'before-commit', 'after-commit', 'sending'] as const;
 /** And around what an app does: its change is stored, its command runs, how that ended is stored. */
-export const appPoints = [
-  'before-change',
-  'after-change',
-  'running',
-  'before-record',
-  'after-record',
-] as const;
+const appPoints = ['before-change', 'after-change', 'running', 'before-record', 'after-record'] as const;
 export const crashPoints = [...payloadPoints, ...appPoints] as const;
 export type CrashPoint = (typeof crashPoints)[number] | ChangePoint;
 
-export interface DiskConditions {
+interface DiskConditions {
   readonly isDead: () => boolean;
   /** The disk takes no more bytes. */
   readonly isFull: () => boolean;
@@ -145,7 +139,7 @@ function appsOf(
 }
 
 /** In larger groves the rows of members are left out. */
-export const memberRowsMax = 200;
+const memberRowsMax = 200;
 
 /**
  * Each database has a row for each member, a copy of the payload's list for whoever reads the file. In one process that

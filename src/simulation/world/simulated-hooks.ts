@@ -62,7 +62,7 @@ export interface NotedRun {
 }
 
 /** The moments within a change or an undo of an app. */
-export const changePoints = [
+const changePoints = [
   'before-journal',
   'after-journal',
   'before-file',
@@ -74,7 +74,7 @@ export const changePoints = [
 export type ChangePoint = (typeof changePoints)[number];
 
 /** The process that starts commands, and the machine that they run on. */
-export interface HookHost {
+interface HookHost {
   readonly programs: Programs;
   /** The model on which restarts, reloads and flushes act. */
   readonly machine?: () => ModelledMachine | null;

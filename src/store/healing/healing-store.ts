@@ -33,7 +33,7 @@ import { type MachineRecord, recordFiles, type StoredRecord } from './record-fil
 import { RecordKeeper } from './record-keeper.ts';
 import { Reserve, withRewoundLog } from './reserve.ts';
 
-export interface HealingStoreOptions extends Pick<Opening, 'directory' | 'log' | 'verify' | 'isUsed'> {
+interface HealingStoreOptions extends Pick<Opening, 'directory' | 'log' | 'verify' | 'isUsed'> {
   readonly clock: Clock;
   readonly warn: StoreLog;
   /** As it was read from the directory. */

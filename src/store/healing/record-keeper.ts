@@ -22,7 +22,7 @@ import { hasLocalState, recordOf } from './node-record.ts';
 import { type MachineRecord, readRecords, type StoredRecord, writeRecord } from './record-files.ts';
 import { withRewoundLog } from './reserve.ts';
 
-export interface RecordKeeperParts {
+interface RecordKeeperParts {
   readonly directory: string;
   readonly clock: Clock;
   readonly warn: StoreLog;

@@ -23,7 +23,7 @@ import { isHealable } from './node-record.ts';
 import { readRecord, type StoredRecord } from './record-files.ts';
 
 /** `stale`: the file alone is sound, and as new as the record. `doubtful`: the two do not fit, and either may have writes that the other lacks. */
-export type LogVerdict = 'own' | 'stale' | 'doubtful';
+type LogVerdict = 'own' | 'stale' | 'doubtful';
 
 const counterNames = ['serial', 'schema', 'event', 'audit'] as const;
 /** Numbers that never fall. A missing one is NaN, which is neither below nor above another. */

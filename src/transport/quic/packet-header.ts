@@ -8,7 +8,7 @@ export const initialDatagramBytesMin = 1_200;
 const connectionIdBytesMax = 20;
 const longHeaderBit = 0x80;
 
-export interface PacketHeader {
+interface PacketHeader {
   /** Connection id the packet is addressed to, as a map key. */
   readonly destination: string;
   /** Only such a packet can start a connection. */

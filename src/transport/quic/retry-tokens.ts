@@ -17,7 +17,7 @@ export interface RetryTokens {
   verify(source: TokenSource, token: Uint8Array): Uint8Array | null;
 }
 
-export interface TokenSource {
+interface TokenSource {
   readonly host: string;
   readonly port: number;
   /** The connection id our retry told the client to use. */

@@ -43,7 +43,7 @@ export function frame(kind: number, stream: number, body: Uint8Array | number | 
   return bytes;
 }
 
-export interface FrameReader {
+interface FrameReader {
   /** A received piece of stream data. `ends` is true for the last piece of an `end` frame. */
   data(stream: number, bytes: Uint8Array, ends: boolean): void;
   /** Any other frame, whole. */

@@ -37,7 +37,7 @@ interface StreamState {
   stopCode: number | null;
 }
 
-export interface TcpStreamsOptions {
+interface TcpStreamsOptions {
   readonly direction: 'inbound' | 'outbound';
   readonly limits: TransportLimits;
   /** Queues a frame. */

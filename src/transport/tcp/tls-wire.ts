@@ -16,7 +16,7 @@ import { FrameSplitter, frame, frameKinds } from './frames.ts';
 import { ProxyError } from './proxy-tunnel.ts';
 import { TcpStreams } from './tcp-streams.ts';
 
-export interface TlsWireOptions {
+interface TlsWireOptions {
   readonly socket: TLSSocket;
   /** The connection below TLS. */
   readonly raw: { readonly bytesRead: number; readonly silence?: string | null };

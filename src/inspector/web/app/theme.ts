@@ -1,8 +1,8 @@
 /** Light, dark, or as the system has it. Remembered in this browser. */
 import { effect, signal } from '@preact/signals';
 
-export const themes = ['system', 'light', 'dark'] as const;
-export type Theme = (typeof themes)[number];
+const themes = ['system', 'light', 'dark'] as const;
+type Theme = (typeof themes)[number];
 
 const key = 'grove-theme';
 

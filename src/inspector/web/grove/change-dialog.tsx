@@ -11,7 +11,7 @@ import { closeDialog } from './dialog-state.ts';
 /** A dialog whose request publishes nothing does not use `seq`. */
 type Changed = ResultOf<'/grove/hand-over'>;
 
-export interface ChangeDialogProps<Name extends MethodName> {
+interface ChangeDialogProps<Name extends MethodName> {
   readonly title: string;
   readonly method: Name;
   readonly params?: () => RequestOf<Name>;

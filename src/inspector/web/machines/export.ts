@@ -3,7 +3,7 @@ import { type Lifeline, nameOfLine } from './actor-names.ts';
 import type { Row } from './sequence-model.ts';
 
 /** Mermaid draws no more than a few hundred arrows in a bearable time. */
-export const mermaidRowsMax = 300;
+const mermaidRowsMax = 300;
 
 export function toMermaid(rows: readonly Row[], lines: ReadonlyMap<string, Lifeline>): string {
   const shown = withCopies(rows)

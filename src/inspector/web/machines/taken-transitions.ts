@@ -9,7 +9,7 @@ import { activePaths } from '../data/timeline.ts';
 /** Transitions that follow one another within a step, at most. */
 const chainMax = 5;
 
-export interface StateStep {
+interface StateStep {
   readonly event: string;
   readonly before: StateValue;
   readonly after: StateValue;

@@ -33,7 +33,7 @@ const shapes = {
   save: 'M8 2.500v7M5 7l3 3 3-3M3 13h10',
 } as const;
 
-export type IconName = keyof typeof shapes;
+type IconName = keyof typeof shapes;
 
 export function Icon({ name }: { readonly name: IconName }) {
   return (

@@ -1,7 +1,7 @@
 /** A box that scrolls: it must be reachable with the keyboard, and have a name. */
 import type { ComponentChildren } from 'preact';
 
-export interface ScrollBoxProps {
+interface ScrollBoxProps {
   readonly label: string;
   readonly class?: string;
   /** `pre` preserves line breaks. Default: `div`. */

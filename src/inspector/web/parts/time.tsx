@@ -17,7 +17,7 @@ export function serverNow(): number {
   return Date.now() + clockOffset.value;
 }
 
-export function agoText(ms: number): string {
+function agoText(ms: number): string {
   return ms < 10 * second ? 'just now' : `${spanText(ms, ms < minute ? 'fine' : 'rough')} ago`;
 }
 
