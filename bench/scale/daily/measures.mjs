@@ -44,7 +44,7 @@ export function measureBlocks(root, repeats) {
       revoke: await blockOf(['revoke', 'site-9', '--accept=holding,last-hub']),
       'standby add': await blockOf(['standby', 'add', 'site-2', '--accept=holding,never-linked']),
       history: await blockOf(['history']),
-      'hand-over': await blockOf(['hand-over', 'site-1', '--accept=holding,never-linked']),
+      'hand-over': await blockOf(['hand-over', 'site-1', '--accept=holding,never-linked,standby-away']),
     };
   });
 }

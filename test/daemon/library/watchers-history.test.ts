@@ -126,7 +126,10 @@ class History {
 
   async handOver(): Promise<void> {
     const next = this.#pick(this.#members.filter((one) => one !== this.#leader));
-    await this.#ask('/grove/hand-over', { member: next.label, accept: ['holding', 'never-linked'] });
+    await this.#ask('/grove/hand-over', {
+      member: next.label,
+      accept: ['holding', 'never-linked', 'successor-away', 'standby-away'],
+    });
     await expect.poll(() => next.node.control.status(), soon).toMatchObject({ state: 'leading' });
     next.hasLed = true;
     this.#leader = next;
