@@ -44,27 +44,48 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
     return named && base && lineOf(base) === lineOf(replaced) ? [{ named, base }] : [];
   });
   const shared = resumed?.named ?? earliest(later.map((payload) => lastShared(replaced, payload)));
-  if (shared !== null && shared.seq < replaced.seq) return baseByTerms(store, replaced, shared);
+  if (shared !== null && shared.seq < replaced.seq) return baseByTerms(store, replaced, shared, later);
   const isBuiltOn = resumed !== undefined && createdMs(replaced) <= createdMs(resumed.base) && rival === null;
   return isBuiltOn ? { isExact: true, payload: replaced } : baseByDates(store, sides);
 }
 
-function baseByTerms(store: GroveStore, replaced: Payload, named: Version): CommonBase {
+/** `later`: the payloads of the history whose terms were asked. */
+function baseByTerms(
+  store: GroveStore,
+  replaced: Payload,
+  named: Version,
+  later: readonly Payload[],
+): CommonBase {
   const stored = store.payloadAt(named.seq);
   // Other content under that number: the sides had parted before.
   if (stored !== null && stored.version.hash !== named.hash) return { isExact: false, payload: null };
   const base = payloadOf(store, named);
-  if (base === null) {
-    const [earlier] = storedVersions(store, named.seq);
-    return { isExact: false, payload: earlier === undefined ? null : payloadView(earlier.signed.payload) };
-  }
+  if (base === null) return earlierThan(store, named.seq, replaced);
   // After a second change of leaders, the named payload may belong to one side already.
   const before = lastShared(replaced, base);
   if (before !== null && before.seq <= named.seq && before.hash !== named.hash)
-    return baseByTerms(store, replaced, before);
-  // Its leader was restored before it published that payload, or its clock was set back.
-  const isTooLate = lineOf(base) === lineOf(replaced) && createdMs(base) > createdMs(replaced);
-  return isTooLate ? { isExact: false, payload: null } : { isExact: true, payload: base };
+    return baseByTerms(store, replaced, before, later);
+  // Its leader has ended the issue there, and yet the replaced side has later payloads of that issue: that leader was restored.
+  const endsIssue = later.some(
+    ({ after, leader_fp }) => after?.hash === named.hash && leader_fp === base.leader_fp,
+  );
+  if (before !== null && before.seq > named.seq && endsIssue) return { isExact: false, payload: null };
+  return isDatedLater(base, replaced)
+    ? earlierThan(store, named.seq, replaced)
+    : { isExact: true, payload: base };
+}
+
+function earlierThan(store: GroveStore, seq: number, replaced: Payload): CommonBase {
+  for (const { signed } of storedVersions(store, seq)) {
+    const payload = payloadView(signed.payload);
+    if (!isDatedLater(payload, replaced)) return { isExact: false, payload };
+  }
+  return { isExact: false, payload: null };
+}
+
+/** The leader of both payloads was restored before it published `payload`, or its clock was set back. */
+function isDatedLater(payload: Payload, replaced: Payload): boolean {
+  return lineOf(payload) === lineOf(replaced) && createdMs(payload) > createdMs(replaced);
 }
 
 /** The restored leader published after the other side had ended. */

@@ -312,7 +312,13 @@ describe('the version at which two sides parted', () => {
     await old.change({ kind: 'invite', member: gone });
     await old.set('debug', 'on');
     grove.advance(5_000);
-    return { old, standby, member, start: (number: number) => grove.node(number, options(number)) };
+    return {
+      old,
+      standby,
+      member,
+      directories,
+      start: (number: number) => grove.node(number, options(number)),
+    };
   }
 
   async function count(leader: TestNode, versions: number): Promise<void> {
@@ -374,6 +380,34 @@ describe('the version at which two sides parted', () => {
     grove.advance(60_000);
     expect([old.state, undoneOn(old)]).toEqual([{ member: 'leading' }, []]);
   });
+
+  // g[verify undone.cannot-tell]
+  it.each([
+    ['a takeover', true, []],
+    ['a removal', false, [{ label: 'gone' }]],
+  ])(
+    'is unknown to a restored leader that has withdrawn a grant and missed %s',
+    async (_title, takesOver, back) => {
+      const { old, standby, member, start, directories } = await withStandby();
+      await Promise.all([old.stop(), member.stop()]);
+      const backup = grove.directory();
+      cpSync(directories[0] ?? '', backup, { recursive: true });
+      const first = start(1);
+      await count(first, 5);
+      if (!takesOver) await first.change({ kind: 'revoke', fp: gone.fp }, force);
+      grove.advance(60_000);
+      await first.stop();
+      if (takesOver) await standby.change({ kind: 'take-over' }, force);
+      await standby.stop();
+      grove.advance(5_000);
+      const leader = grove.node(1, { directory: backup });
+      await leader.change({ kind: 'invite', member: shop }, force);
+      await leader.change({ kind: 'no-standby' }, force);
+      start(2);
+      grove.advance(60_000);
+      expect(undoneOn(leader)).toMatchObject([{ is_base_unknown: true, members_back: back }]);
+    },
+  );
 
   // g[verify recovery.daily-versions]
   it('stays in the history of the new leader, which names only what was lost', async () => {

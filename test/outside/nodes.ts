@@ -129,8 +129,9 @@ export class RealNode {
       stderr = `${stderr}${text}`.slice(-stderrCharactersMax);
     });
     this.#ended = new Promise((resolve) =>
-      child.once('close', (_code, signal) => {
-        if (signal !== 'SIGKILL') this.record({ kind: 'died', stderr });
+      child.once('close', (code, signal) => {
+        if (signal !== 'SIGKILL')
+          this.record({ kind: 'died', stderr: `${signal ?? `exit code ${code}`} ${stderr}` });
         this.isUp = false;
         for (const answer of this.#waiting.values()) answer(null);
         resolve();
