@@ -106,6 +106,7 @@ export class Definitions {
       const sources = await readLocalSources({}, path, definition, {
         signed: signed?.definition ?? null,
         acceptsKeys: false,
+        isSignedOnly: signed !== null && !existsSync(path),
       });
       for (const mistake of givenAwayIn(path, definition, sources)) this.mistakes.add(mistake);
       for (const absent of sources.filter(({ here }) => here === null))
