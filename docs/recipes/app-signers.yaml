@@ -1,7 +1,7 @@
 # The keys whose signed apps the machines run. It replaces a lost or stolen key. Sign it with the key from the safe.
 # Each machine checks the list before it takes it: see operating/keys.md in the manual.
 #
-# Needs: your public keys below, and a higher serial number with each change. To keep the list in its own file, write
+# Needs: your public keys below, and a higher serial number with each change. To keep the list in its own file beside this one, write
 # `template_file: app-signers` in place of the template.
 app: signers
 user: root
