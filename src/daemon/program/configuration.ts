@@ -10,7 +10,14 @@ import { expandHome, readTextFile, safePath } from '../../files/index.ts';
 import { defaultDataDirectory, ownWords, packageVersion } from '../../operator/index.ts';
 import { assert, errorText, printable } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import { columnsDefault, didYouMean, fitColumns, showsValue, withoutEmptyFields } from '../../text/index.ts';
+import {
+  columnsDefault,
+  didYouMean,
+  fitColumns,
+  onRepeatedOption,
+  showsValue,
+  withoutEmptyFields,
+} from '../../text/index.ts';
 import { describeProblems, type FileProblem, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import type { InspectorSettings } from '../node-inspector.ts';
 import {
@@ -37,7 +44,7 @@ export interface Configuration extends SettingFields {
   readonly newIdentity?: true;
   /** Absent: no page is served. */
   readonly inspector?: InspectorSettings;
-  /** Warnings about values in the file that may have been meant differently, each with its line. */
+  /** Warnings about options that may have been meant differently. Those of the file have their line. */
   readonly warnings: readonly string[];
 }
 
@@ -92,7 +99,7 @@ export function readConfiguration(
     ...inspector,
     ...(helper === undefined ? {} : { helper }),
     ...line.task,
-    warnings: file.warnings,
+    warnings: [...line.warnings, ...file.warnings],
   };
 }
 
@@ -102,6 +109,7 @@ interface CommandLine {
   /** What to do instead of starting the node. */
   readonly task: Pick<Configuration, 'check' | 'newIdentity'>;
   readonly settings: object;
+  readonly warnings: readonly string[];
 }
 
 function readCommandLine(argv: readonly string[]): CommandLine {
@@ -113,6 +121,9 @@ function readCommandLine(argv: readonly string[]): CommandLine {
       getOutHelpWidth: () => Number.POSITIVE_INFINITY,
       writeErr: (out) => (text += withoutUrlSecrets(out)),
     });
+  // A unit or a container may add an option to its defaults, and the node must still start.
+  const warnings: string[] = [];
+  onRepeatedOption(command, (sentence) => warnings.push(`${sentence}: the last one counts`));
   try {
     command.parse([...argv], { from: 'user' });
   } catch (error) {
@@ -123,7 +134,13 @@ function readCommandLine(argv: readonly string[]): CommandLine {
   const { dataDir, config, check, newIdentity } = options;
   if (dataDir === '') throw new ConfigurationError('--data-dir names no directory');
   const task = { ...(check && { check }), ...(newIdentity && { newIdentity }) };
-  return { dataDir, config, task, settings: gather(settingRows, (row) => fromOptions(row, options)) };
+  return {
+    dataDir,
+    config,
+    task,
+    warnings,
+    settings: gather(settingRows, (row) => fromOptions(row, options)),
+  };
 }
 
 /** The options of `seedlingd`, also for programs that write its manual and completions. */

@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import { expandHome, readTextFile } from '../../files/index.ts';
 import { errorText, parseAddress } from '../../protocol/index.ts';
-import { withoutCodeFence } from '../../text/index.ts';
+import { onRepeatedOption, withoutCodeFence } from '../../text/index.ts';
 import { noFaults, type Plan, parsePlan } from '../plan/index.ts';
 import { scenarioNamed, scenarios } from '../scenarios/index.ts';
 import type { Job, JobFiles } from './job.ts';
@@ -49,6 +49,7 @@ export function readOptions(argv: readonly string[]): SimOptions {
     shown += text;
   };
   const command = simulationCommand().exitOverride().configureOutput({ writeOut: keep, writeErr: keep });
+  onRepeatedOption(command, (sentence) => command.error(`error: ${sentence}`));
   try {
     command.parse([...argv], { from: 'user' });
   } catch (error) {
