@@ -27,6 +27,8 @@ interface GroveEventShapes {
   'grove.retry-asked': { seq: number; app: string | null; param: string | null };
   /** The leader asked this node to restart an app. */
   'grove.restart-asked': { seq: number; app: string };
+  /** The leader asked this node to end the hold of an app. */
+  'grove.resume-asked': { seq: number; app: string };
   /** A leader restored from a backup learned of newer payloads of its own. */
   'grove.leader-state-recovered': { seq: number };
   /** Another member leads the grove. `set_aside`: payloads that were in force here and that the grove went on without. */
@@ -141,6 +143,7 @@ export const groveEventTypes: readonly GroveEventType[] = [
   'grove.identity-conflict',
   'grove.retry-asked',
   'grove.restart-asked',
+  'grove.resume-asked',
   'grove.leader-state-recovered',
   'grove.leader-replaced',
   'grove.joined',

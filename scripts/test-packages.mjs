@@ -38,6 +38,7 @@ import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 import { fetchRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
 import { tryServiceLog } from './package-tests/service-log.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
+import { trySites } from './package-tests/sites.mjs';
 import { tryDestroyedDatabase, tryFaultsOfDisk, tryFullBoot } from './package-tests/storage.mjs';
 import { tryTutorial } from './package-tests/tutorial.mjs';
 import { tryTwoMachines } from './package-tests/two-machines.mjs';
@@ -83,6 +84,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   disk-faults      a database of root's, a block that is zeroed under a leader, and a purge
   notifier         the service's messages at a receiver on loopback
   one-site         restart and diagnose through a hub, between two NATs
+  sites            the inventory, a hand edit, a hold, a pinned site and a low disk, from the leader
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
   arm              the programs for 64-bit Arm, under emulation`;
@@ -116,6 +118,7 @@ const allParts = [
   'disk-faults',
   'notifier',
   'one-site',
+  'sites',
   'firewall',
   'container',
   'arm',
@@ -289,6 +292,7 @@ async function test(out) {
     'disk-faults': () => tryFaultsOfDisk(site, image),
     notifier: () => tryNotifier(site, image),
     'one-site': () => tryOneSite(site, image),
+    sites: () => trySites(site, image),
     firewall: () => tryFirewall(site, image),
     container: () => tryContainer(site.makeRoot('container', image)),
     arm: () => tryArm(out),

@@ -63,9 +63,11 @@ export function seeApps(apps: AppStore, live: LiveApps): SeenApps {
   return { signs, following, assigned, safety };
 }
 
-function markHoldsAndRefusals({ live, assigned, safety, mark }: Survey): void {
+function markHoldsAndRefusals({ apps, live, assigned, safety, mark }: Survey): void {
   for (const { app, isHeldByOperator: isHeld, isOnProbation } of safety)
     if (isHeld || isOnProbation) mark(app, { isHeld, isOnProbation });
+  // The leader would take a hold in a report of its resume for a refusal.
+  for (const app of apps.dueResumes()) mark(app, { isHeld: false, isUndelivered: true });
   for (const one of assigned) if (one.is === 'refused') mark(one.app, { refusal: refusalOf(one) });
   for (const { app } of live.refusedFiles) mark(app, { isFileRefused: true });
 }

@@ -19,7 +19,7 @@ import {
   sharedTargets,
 } from '../../src/apps/rules/index.ts';
 import type { AppRow, CompareRequest, Comparison, RunningTask } from '../../src/ports/index.ts';
-import { type FileNotice, type LeftFile, noticeText } from '../../src/protocol/index.ts';
+import { type FileNotice, type LeftFile, noticeText, type SomeFiles } from '../../src/protocol/index.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import type { Inbox } from '../inbox.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -28,6 +28,7 @@ import type { AppFetches } from './app-fetches.ts';
 import { keepsGoodFiles, readApp, stampOf } from './app-values.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { type LastGood, lastGoodOf } from './last-good.ts';
+import { RepairedEdits } from './repaired-edits.ts';
 
 interface FileWatchParts {
   readonly ports: Pick<GrovePorts, 'store' | 'clock' | 'actions' | 'changes' | 'secrets'>;
@@ -56,6 +57,7 @@ interface Findings {
   readonly templates: (string | null)[];
   /** Why files of the app could not be compared; an empty text for a file that waits for its first value. */
   readonly failed: string[];
+  readonly files: Comparison['files'];
   readonly leftFiles: Comparison['leftFiles'];
   readonly notices: Comparison['notices'];
 }
@@ -79,6 +81,7 @@ export class FileWatch {
   /** By signed app. The first comparison after a start finds them again. */
   readonly #left = new Map<string, readonly string[]>();
   readonly #notices = new Map<string, readonly FileNotice[]>();
+  readonly #edits = new RepairedEdits();
 
   constructor(parts: FileWatchParts) {
     this.#parts = parts;
@@ -160,6 +163,13 @@ export class FileWatch {
     const difference = staying.length === 0 ? null : staying.map(noticeText).join('; ');
     this.#parts.ports.store.apps.noteFiles(app, difference === null ? 'same' : 'differs', difference);
     this.noteNotices(app, notices);
+    this.#edits.written(app);
+  }
+
+  /** An operation has changed the app's files. */
+  noteRepair(app: string, overwritten: SomeFiles | undefined): void {
+    const { store, clock } = this.#parts.ports;
+    this.#guarded(() => this.#edits.ran(store, app, overwritten, clock.now()), undefined);
   }
 
   /** A file that one app has left may have moved to `app`, whose operation has just deleted it. */
@@ -330,6 +340,11 @@ export class FileWatch {
     if (!isAsBefore || this.#retriesUndone(now, found)) return;
     this.noteLeft(app, found.leftFiles);
     this.noteNotices(app, found.notices);
+    this.#edits.compared(
+      app,
+      found.files,
+      now.definition.on_drift !== 'report' && now.restored === undefined,
+    );
     const keepsGood = keepsGoodFiles(now);
     // Without last good values no file is restored: the template itself may have caused the refusal.
     const isKept = ({ byOthers }: Findings['differs'][number]) => byOthers && good !== null;
@@ -412,7 +427,7 @@ function isCompared(definition: AppDefinition): boolean {
 
 // g[impl apps.unit]
 function findingsOf({ files, unit, leftFiles, notices }: Comparison): Findings {
-  const found: Findings = { differs: [], failed: [], templates: [], leftFiles, notices };
+  const found: Findings = { differs: [], failed: [], templates: [], files, leftFiles, notices };
   for (const { target, isKnown, outcome, staysDifferent = false } of files) {
     found.templates.push(outcome.ok ? (outcome.result.file?.madeFrom ?? '') : null);
     // Without a value that its template needs, a file that was never written is no difference.

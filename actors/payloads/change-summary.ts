@@ -1,6 +1,6 @@
 /** A change as one line of the audit log. Values of params are not repeated there. */
 import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
-import { describeRetry, isFingerprint, shortFingerprint } from '../../src/protocol/index.ts';
+import { describeRetry, isFingerprint, requestKind, shortFingerprint } from '../../src/protocol/index.ts';
 import type { Place, SettingsEdit } from '../../src/protocol/types.ts';
 
 const waitingVerbs = { displaced: 'overtake', joined: 'join', dropped: 'abort' };
@@ -38,7 +38,7 @@ export function summaryOf(change: PublishRequest['change']): string {
     case 'capacity':
       return `set the capacity to ${change.bytes} bytes`;
     case 'retry':
-      return `${change.scope.restart ? 'restart' : 'retry'} ${describeRetry(change.scope, { members: [] })}`;
+      return `${requestKind(change.scope)} ${describeRetry(change.scope, { members: [] })}`;
     case 'params':
       return editSummary({ set: change.set, unset: change.unset.map((name) => ({ name })) });
     case 'settings': {

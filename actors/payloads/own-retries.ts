@@ -1,7 +1,16 @@
-/** Finds the leader's requests to retry or restart that are new to this node. The commit of their payload stores their effect too. */
-import { canRestart, hasSomethingToRetry } from '../../src/apps/rules/index.ts';
+/** Finds the leader's requests to retry, restart or resume that are new to this node. The commit of their payload stores their effect too. */
+import { canRestart, hasSomethingToRetry, wasHeldBy } from '../../src/apps/rules/index.ts';
 import type { AppRow, AppStore, GroveNotes } from '../../src/ports/index.ts';
-import { askedBy, groupDigest, paramOfApp, retriesMax, retryId } from '../../src/protocol/index.ts';
+import {
+  askedAtMs,
+  askedBy,
+  groupDigest,
+  paramOfApp,
+  type RequestKind,
+  requestKind,
+  retriesMax,
+  retryId,
+} from '../../src/protocol/index.ts';
 import type { Payload, Retry } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
@@ -10,13 +19,14 @@ interface OwnRetries {
   /** The apps to retry. */
   readonly apps: readonly string[];
   readonly restartedApps: readonly string[];
+  readonly resumedApps: readonly string[];
   readonly notes: GroveNotes;
 }
 
 const rememberedMax = 4 * retriesMax;
 
 // g[impl retry.once]
-/** The new retry and restart requests that address this node, or null. Requests from before the node joined are ignored. */
+/** The new requests that address this node, or null. Requests from before the node joined are ignored. */
 export function ownRetries(
   { store, signer: { fingerprint } }: Pick<GrovePorts, 'store' | 'signer'>,
   previous: Payload | null,
@@ -32,25 +42,30 @@ export function ownRetries(
   const own = arrived.filter((retry) => !taken.includes(retryId(retry)) && askedBy(retry, next)(fingerprint));
   if (own.length === 0) return null;
   const isNew = (request: Retry) => isNewRequest(request, notes, { previous, next, fingerprint });
-  const retries = own.filter((request) => (request.restart ? isNew(request) : previous !== null));
-  const named = (isConcerned: (row: AppRow) => boolean, restart?: true) =>
-    store.apps
+  const retries = own.filter((request) =>
+    requestKind(request) === 'retry' ? previous !== null : isNew(request),
+  );
+  const named = (kind: RequestKind, isConcerned: (row: AppRow, request: Retry) => boolean) => {
+    const ofKind = retries.filter((one) => requestKind(one) === kind);
+    return store.apps
       .apps()
-      .filter(
-        (row) =>
-          isConcerned(row) && retries.some((one) => one.restart === restart && names(one, row, store.apps)),
-      )
+      .filter((row) => ofKind.some((one) => isConcerned(row, one) && names(one, row, store.apps)))
       .map(({ definition }) => definition.name);
+  };
   // g[impl window.never-waits]
   // Only a retry that names this app and member skips the window. A wider retry is for failed apps, and must not restart healthy ones.
-  const isHurried = ({ definition: { name, window }, hold }: AppRow) =>
+  const isHurried = ({ definition: { name, window }, hold }: AppRow, request: Retry) =>
     hold === null &&
     (window !== undefined || (notes.windowWaits ?? []).some(({ app }) => app === name)) &&
-    retries.some((one) => one.app === name && one.on === fingerprint && !one.restart && isNew(one));
+    request.app === name &&
+    request.on === fingerprint &&
+    isNew(request);
   return {
     retries,
-    apps: named((row) => hasSomethingToRetry(row) || isHurried(row)),
-    restartedApps: named(canRestart, true),
+    apps: named('retry', (row, request) => hasSomethingToRetry(row) || isHurried(row, request)),
+    restartedApps: named('restart', canRestart),
+    // g[impl resume.once]
+    resumedApps: named('resume', ({ hold }, request) => wasHeldBy(hold, askedAtMs(request, fingerprint))),
     // Clear `restoredAt`: if the clock was years ahead at the restore, that date would suppress every later restart.
     notes: { retriesTaken: [...taken, ...own.map(retryId)].slice(-rememberedMax), restoredAt: null },
   };

@@ -202,8 +202,9 @@ export function reportApplied(
   return retries === undefined ? effects : [...effects, ...retries.map(retryAsked)];
 }
 
-function retryAsked({ seq, app, param, restart }: Retry): SupervisorEffect {
+function retryAsked({ seq, app, param, restart, resume }: Retry): SupervisorEffect {
   if (restart && app !== undefined) return { do: 'emit', event: { type: 'grove.restart-asked', seq, app } };
+  if (resume && app !== undefined) return { do: 'emit', event: { type: 'grove.resume-asked', seq, app } };
   return { do: 'emit', event: { type: 'grove.retry-asked', seq, app: app ?? null, param: param ?? null } };
 }
 

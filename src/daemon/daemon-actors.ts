@@ -1,6 +1,7 @@
 /** The table of the daemon's own actors. The supervisor starts each, and replaces one that throws. */
 import type { AnyActorRef } from 'xstate';
 import {
+  callbackActor,
   type DaemonActors,
   type GroveSystem,
   revokedListed,
@@ -10,13 +11,13 @@ import {
 import { failingDaemonActors } from '../../machines/index.ts';
 import type { ChildName } from '../../machines/supervisor/supervisor-context.ts';
 import type { NodeControl, Problem } from '../operator/index.ts';
-import type { Signer } from '../ports/index.ts';
+import type { Clock, Signer } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
 import type { NodeStore } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import { definitionsActor } from './definitions-actor.ts';
 import type { DefinitionsDirectory } from './definitions-directory.ts';
-import { dpkgWatchActor } from './dpkg-watch.ts';
+import { DiskWatch } from './disk-watch.ts';
 import { apart } from './library/apart.ts';
 import type { WarnProgram } from './library/warn-program.ts';
 import type { NodeLog } from './log.ts';
@@ -33,6 +34,7 @@ interface ActorOptions extends NotifyOptions {
 }
 
 interface ActorParts {
+  readonly dataDir: string;
   readonly system: GroveSystem;
   readonly control: NodeControl;
   readonly store: NodeStore;
@@ -64,13 +66,15 @@ export function daemonActors(
   const isHealed = () => store.notes().wayBack != null;
   const ofForeignToken = foreignTokenProblems(join, store);
   const { supervisor } = system;
+  const disks = new DiskWatch(parts.dataDir, store);
   return {
     definitions: {
       logic: definitionsActor({ definitions, systemApps, apps: control.apps, supervisor, clock, log }),
       problems: () => [],
     },
+    diskWatch: { logic: watchActor(disks, clock, system.reportFacts), problems: () => disks.problems() },
     dpkgWatch: {
-      logic: helper !== undefined && dpkgWatchActor(systemApps.dpkg, clock, system.reportFacts),
+      logic: helper !== undefined && watchActor(systemApps.dpkg, clock, system.reportFacts),
       problems: () => systemApps.dpkg.problems(),
     },
     openSecrets: { logic: false, problems: () => openSecrets(store) },
@@ -94,6 +98,20 @@ export function daemonActors(
       problems: (actor) => [...tokenJoinProblems(actor, store), ...ofForeignToken()],
     },
   };
+}
+
+const lookMs = 10_000;
+
+/** Looks at the machine again and again. `look` returns whether its finding has changed. */
+export function watchActor(watch: { look(): boolean }, timers: Clock, changed: () => void) {
+  return callbackActor(({ inbox }) => {
+    const timer = inbox.timer(timers, 'look.due');
+    const look = () => {
+      timer.set(lookMs, look);
+      if (watch.look()) changed();
+    };
+    timer.set(lookMs, look);
+  });
 }
 
 /** Starts the actors. `problems` has what they have found, and names an actor that keeps failing. */

@@ -94,6 +94,23 @@ export interface MemberApp extends Partial<NextSteps> {
   readonly running_definition?: SignedDefinition | null;
   /** While the app waits for its files. */
   readonly fetch?: FetchProgress;
+  /** The newest hand edit that the member has repaired, for seven days. `path` is one of `count` files. */
+  readonly repaired?: { readonly path: string; readonly count: number; readonly at: string };
+}
+
+/** The last known facts of a member's machine. */
+export interface MemberMachine {
+  readonly os: string;
+  readonly kernel: string;
+  readonly arch: string;
+  readonly memory_bytes: number;
+  /** Of the disk of the data directory. */
+  readonly disk_bytes: number;
+  readonly disk_free_bytes: number;
+  readonly booted_at: string;
+  /** Where the node listens. Behind NAT, these are addresses of its own network. */
+  readonly addresses: readonly string[];
+  readonly as_of: string;
 }
 
 export interface FleetApp {

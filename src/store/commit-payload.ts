@@ -46,7 +46,7 @@ export interface GroveTables {
   readonly replaced: ReplacedTable;
   readonly floors: FloorsTable;
   readonly audit: AuditTable;
-  readonly markRetries: (retried: readonly string[], restarted?: readonly string[]) => void;
+  readonly markRetries: (commit: PayloadCommit) => void;
   /** The members the tables follow since the last commit of this process; null when not known. */
   readonly listed: { members: readonly Member[] | null };
 }
@@ -79,7 +79,7 @@ export function writePayload(
     followParams(tables, commit, commit.version.seq);
     if (current === null) tables.mappings.markJoined(commit.version.seq);
     followMembers(tables, commit);
-    if (commit.retriedApps !== undefined) tables.markRetries(commit.retriedApps, commit.restartedApps);
+    tables.markRetries(commit);
     if (commit.notes !== undefined) tables.notes?.put(commit.notes);
     if (commit.releases !== undefined) tables.releases?.put(commit.releases);
     if (commit.formerLabels !== undefined) tables.notes?.putLabels(commit.formerLabels);

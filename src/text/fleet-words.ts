@@ -44,3 +44,16 @@ export function untoldProblems<Problem extends { readonly code: string }>(
 ): readonly Problem[] {
   return problems.filter(({ code }) => !failures.some((one) => one.is_own && one.code === code));
 }
+
+/** `when`: such as `09:14`. */
+export function repairWords(
+  { path, count }: { readonly path: string; readonly count: number },
+  when: string,
+): string {
+  return `a hand edit of ${path}${count > 1 ? ` and ${count - 1} more` : ''} was repaired (${when})`;
+}
+
+/** Memory and disks. */
+export function roomText(bytes: number): string {
+  return bytes < 2 ** 30 ? `${Math.floor(bytes / 2 ** 20)} MiB` : `${(bytes / 2 ** 30).toFixed(1)} GiB`;
+}

@@ -49,6 +49,10 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   ]);
   await line.getByRole('link', { name: 'nelson' }).click();
   await page.locator('[data-member="nelson"]').getByText('Host name').waitFor();
+  await page
+    .locator('[data-member="nelson"]')
+    .getByText(/ memory, .* disk free/)
+    .waitFor();
 
   writeFileSync(fixed, '');
   await line.getByRole('button', { name: 'Retry shop on nelson' }).click();
@@ -81,4 +85,17 @@ it("a member's app is restarted and diagnosed with its buttons, and the output s
   await site.stop();
   await dialog.getByRole('button', { name: 'Diagnose again' }).click();
   await dialog.getByRole('alert').getByText('nelson is off').waitFor();
+});
+
+it("a member's row names a hand edit that it has repaired", async ({ place, browser }) => {
+  const [leader, site] = await growGrove(place, ['office', 'nelson']);
+  const [file, target] = [join(place.path, 'shop.json'), join(place.path, '<b>.conf')];
+  writeFileSync(file, JSON.stringify({ app: 'shop', render: [{ target, template: 'right' }] }));
+  await site.ask('apps', 'apply', file);
+  await site.ask('apps', 'hold', 'shop');
+  writeFileSync(target, 'edited');
+  await leader.ask('apps', 'resume', 'shop', '--on', 'nelson');
+  const page = await browser.open(leader, { view: 'members' });
+  await page.getByRole('button', { name: 'More about nelson' }).click();
+  await page.getByText(`A hand edit of ${target} was repaired`).waitFor();
 });

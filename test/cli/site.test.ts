@@ -1,4 +1,4 @@
-/** What `restart` and `diagnose` print and refuse. */
+/** What `restart`, `apps resume` and `diagnose` print and refuse. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/apps/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
@@ -133,4 +133,48 @@ it('the wait for a restart fails for a member that is off, also if it leaves the
   node.grove.advance(600_000);
   const leave = async () => expect(await run('group remove north nelson')).toMatchObject({ exitCode: 0 });
   expect(await restartAndWait('--on north --timeout 1', leave)).toMatchObject(notRestarted);
+});
+
+// i[verify settings.resume]
+it('apps resume --on needs an admin, names whom it asks, and waits until the hold has ended', async () => {
+  const key = createEphemeralIdentity();
+  await run(`keys authorise ${key.fingerprint} job --role publish`);
+  expect(
+    await (await node.connect(key)).request('/grove/resume', { app: 'shop', on: 'nelson' }),
+  ).toMatchObject({
+    reason: { code: 'unauthorized' },
+  });
+  expect(await run('apps resume shpo --on nelson')).toMatchObject(refusal('shop?'));
+  expect(await run('apps resume shop --wait')).toMatchObject({ exitCode: 2 });
+  expect((await run('apps resume shop --on nelson')).stderr).toContain(
+    'No hold of shop is reported by nelson',
+  );
+  node.grove.advance(30_000);
+  await site.askApp('shop', { what: 'hold', forMs: null, lastGood: false });
+  node.grove.advance(30_000);
+  expect((await run('members nelson')).stdout).toContain('apps resume shop --on nelson');
+  const { seq } = node.own;
+  const ended = run('--json apps resume shop --on nelson --wait');
+  await expect.poll(() => node.own.seq).toBeGreaterThan(seq);
+  node.grove.advance(30_000);
+  const { exitCode, stdout } = await ended;
+  expect([exitCode, JSON.parse(stdout).resume]).toMatchObject([
+    0,
+    { text: 'shop on nelson', asked: [{ label: 'nelson' }], skipped: [], unable: [] },
+  ]);
+  expect((await run('history --limit 1')).stdout).toContain('resume of shop on nelson');
+});
+
+// i[verify ctl.option-twice]
+it('an option that takes one value refuses a second, and quotes neither', async () => {
+  for (const words of [
+    'diagnose --on office --on=nelson',
+    'restart shop --on nelson --timeout 1 --timeout 2',
+  ])
+    expect(await run(words)).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringMatching(/--\w+ is given twice/),
+    });
+  const repeated = 'restart shop --on nelson --on nelson --accept unknown-app --accept not-joined';
+  expect(await run(repeated)).toMatchObject({ exitCode: 0 });
 });

@@ -5,7 +5,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createActor } from 'xstate';
-import { DpkgWatch, dpkgWatchActor } from '../../src/daemon/dpkg-watch.ts';
+import { watchActor } from '../../src/daemon/daemon-actors.ts';
+import { DpkgWatch } from '../../src/daemon/dpkg-watch.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 
@@ -28,7 +29,7 @@ it.runIf(process.platform === 'linux')(
       for (let count = 0; count < looks; count += 1) look();
       return watch.broken;
     };
-    createActor(dpkgWatchActor(watch, { ...systemClock, setTimeout }, changed)).start();
+    createActor(watchActor(watch, { ...systemClock, setTimeout }, changed)).start();
     write('half-configured');
     const apt = spawn('flock', [join(directory, 'lock-frontend'), 'sh', '-c', 'echo; cat']);
     onTestFinished(() => void apt.stdin.destroy());

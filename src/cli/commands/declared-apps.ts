@@ -16,6 +16,7 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import { example, type Run } from '../help.ts';
 import { type Output, safe, showNotes, showWarnings, table, withWarnings } from '../output.ts';
 import { inputName } from '../read-input.ts';
+import { addResumeCommand } from './site.ts';
 import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
 export function addDeclaredAppCommands(apps: Command, run: Run): void {
@@ -65,12 +66,7 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
       example('seedling-ctl apps hold web', 'seedling-ctl apps hold web --last-good --for 6h'),
     )
     .action(run(holdApp));
-  apps
-    .command('resume')
-    .description('end the hold of an app: it takes the newest values, and its files are repaired')
-    .argument('<app>')
-    .addHelpText('after', example('seedling-ctl apps resume web'))
-    .action(run(resumeApp));
+  addResumeCommand(apps, run);
   apps
     .command('logs')
     .description("the output of an app's commands, the newest last")
@@ -255,14 +251,6 @@ async function holdApp(
   else if (lastGood) output.line(`${app} has no last good values, and stays as it is`);
   const until = forMs === null ? 'until' : `for ${durationText(forMs)}, or until`;
   output.line(`${app} is held ${until} \`apps resume ${app}\``);
-}
-
-async function resumeApp({ request, output }: CommandContext, name: string): Promise<void> {
-  const answer = await request('/apps/resume', { app: name });
-  output.result(answer);
-  if (output.json) return;
-  const runs = answer.schedule === 'accepted' ? '; applying what waited' : '';
-  output.line(`${safe(name)} is not held${runs}`);
 }
 
 async function logs({ request, output }: CommandContext, name: string): Promise<void> {

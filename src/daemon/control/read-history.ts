@@ -11,6 +11,7 @@ import {
   historyVersionsMax,
   listChanges,
   payloadView,
+  requestKind,
   retryOf,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
@@ -90,7 +91,7 @@ function entryOf(stored: StoredVersion, before: StoredVersion | null): Omit<Hist
     created_at: payload.created_at,
     received_at: stored.receivedAt,
     changes: known ? listChanges(diffPayloads(previous, payload)) : [],
-    ...(retry && { [retry.restart ? 'restart' : 'retry']: describeRetry(retry, payload) }),
+    ...(retry && { [requestKind(retry)]: describeRetry(retry, payload) }),
     ...(previous !== null &&
       capacityOf(previous) !== capacityOf(payload) && { capacity_bytes: capacityOf(payload) }),
     ...(known ? {} : { is_first_stored: true as const }),

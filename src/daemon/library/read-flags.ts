@@ -35,6 +35,7 @@ const switchedOff: Record<FlagsIn<GroveCommand | Extract<AppAsk, { what: 'hold' 
   isRollback: undefined,
   leader_dials: undefined,
   restart: undefined,
+  resume: undefined,
 };
 
 /** The deepest flag is `command.change.newcomers[0].isNumbered`. */

@@ -6,7 +6,7 @@ import { withChangedFiles } from '../settings/changed-files.ts';
 import { addToGroup, moveBetweenGroups, removeFromGroup } from '../settings/groups.ts';
 import { readGroups, readParams, readProgress, readValues } from '../settings/read.ts';
 import { renameGroup } from '../settings/rename-group.ts';
-import { restartApp, retryApps } from '../settings/retry.ts';
+import { restartApp, resumeApp, retryApps } from '../settings/retry.ts';
 import { revertSettings } from '../settings/revert.ts';
 import { rollBack } from '../settings/rollback.ts';
 import { readTrial, takeStep } from '../settings/trial.ts';
@@ -25,6 +25,7 @@ export const settingsMethods = [
   implement('/grove/groups/rename', renameGroup),
   implement('/grove/retry', retryApps),
   implement('/grove/restart', restartApp),
+  implement('/grove/resume', resumeApp),
   implement('/grove/undo', undoVersion),
   implement('/grove/rollout/change', ({ control }, request) => readProgress(control, request)),
   implement('/grove/revert', revertSettings),

@@ -1,4 +1,4 @@
-/** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` travels the same way. */
+/** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` and `apps resume` travel the same way. */
 import {
   allValues,
   describeRetry,
@@ -10,13 +10,13 @@ import {
 import type { Payload, Place, Refusal, Result, RetryScope, Value } from '../../protocol/types.ts';
 import { didYouMean, naturalOrder } from '../../text/index.ts';
 import { type Caller, change, namingTheLeader, numbered } from '../change.ts';
-import type { RetriedMembers } from '../change-control.ts';
+import type { RestartedMembers, RetriedMembers } from '../change-control.ts';
 import type { ParamsOf } from '../contract/methods.ts';
 import { type Refused, refuse } from '../errors.ts';
 import { someOf } from './change-effects.ts';
 import { Names } from './names.ts';
 import { type PublishOptions, withNotes } from './publish.ts';
-import type { NamedMember, Published, Restarted, Retried } from './types.ts';
+import type { NamedMember, Published, Restarted, Resumed, Retried } from './types.ts';
 
 // i[impl settings.retry]
 /** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
@@ -49,20 +49,8 @@ export async function restartApp(
   const scope = { app, ...level.value, restart: true as const };
   const members = await call.control.changes.restarted(scope);
   if (!members.ok) return { ok: false, reason: namingTheLeader(call, members.reason) };
-  const { asked, skipped, off = [] } = members.value;
-  const isUnknown = asked.length + skipped.length === 0;
-  const published = await change(
-    call,
-    { kind: 'retry', scope },
-    options,
-    numbered,
-    [],
-    [
-      isUnknown
-        ? guarded('unknown-app', (await unknownApp(call, app)) ?? { app, on, hint: 'see `apps fleet`' })
-        : null,
-    ],
-  );
+  const { skipped, off = [] } = members.value;
+  const published = await publishForApp(call, { app, on }, scope, members.value, options);
   if (!published.ok) return published;
   const notes = sentence(
     skipped,
@@ -80,6 +68,65 @@ export async function restartApp(
     ok: true,
     value: { seq: published.value.seq, changes: [], restart, ...(notes.length > 0 && { notes }) },
   };
+}
+
+// i[impl settings.resume]
+/** Publishes the request also for members whose last report shows no hold, because that report may be outdated. */
+export async function resumeApp(
+  call: Caller,
+  { app, on, ...options }: ParamsOf<'/grove/resume'>,
+): Promise<Result<Resumed, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const level = new Names(held.value).level(on);
+  if (!level.ok) return level;
+  const scope = { app, ...level.value, resume: true as const };
+  const found = await call.control.changes.resumed(scope);
+  if (!found.ok) return { ok: false, reason: namingTheLeader(call, found.reason) };
+  const { clocks, ...members } = found.value;
+  const published = await publishForApp(
+    call,
+    { app, on },
+    { ...scope, ...(clocks && { clocks }) },
+    members,
+    options,
+  );
+  if (!published.ok) return published;
+  const notes = [
+    ...sentence(
+      members.unable,
+      (labels) =>
+        `Too old for this request: ${labels}. A hold there stays until \`seedling-ctl apps resume ${app}\` is run on site.`,
+    ),
+    ...sentence(members.skipped, (labels) => `No hold of ${app} is reported by ${labels}.`),
+    ...sentence(members.off ?? [], (labels) => `The hold ends when the member is back: ${labels}.`),
+  ];
+  const resume = { text: describeRetry(scope, held.value), ...members };
+  return {
+    ok: true,
+    value: { seq: published.value.seq, changes: [], resume, ...(notes.length > 0 && { notes }) },
+  };
+}
+
+/** `named`: the app and the place, as the operator gave them. */
+async function publishForApp(
+  call: Caller,
+  named: { readonly app: string; readonly on: string },
+  scope: RetryScope,
+  { asked, skipped, unable }: RestartedMembers,
+  options: PublishOptions,
+) {
+  const isUnknown = asked.length + skipped.length + unable.length === 0;
+  const unknown =
+    isUnknown && ((await unknownApp(call, named.app)) ?? { ...named, hint: 'see `apps fleet`' });
+  return change(
+    call,
+    { kind: 'retry', scope },
+    options,
+    numbered,
+    [],
+    [unknown ? guarded('unknown-app', unknown) : null],
+  );
 }
 
 /** For a request that only reads, and so has no guard to accept. */

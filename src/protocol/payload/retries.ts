@@ -1,11 +1,11 @@
 /**
- * The leader's requests that members try again what they undid or failed, or restart a working app.
+ * The leader's requests that members try again what they undid or failed, restart a working app, or end a hold.
  *
  * A request has to be signed, reach a member that is off for a month, and outlive a change of leaders. The payload does all of
  * that, so a request is published as a version and stays in the later ones. It names an app, a level or a param, and so has no
  * room for a value or a command.
  *
- * In the signed form the requests stand inside the object `after`, and restarts have a list of their own there. A payload that needs
+ * In the signed form the requests stand inside the object `after`, and restarts and resumes have lists of their own there. A payload that needs
  * no `after` gets `noBase` in its place.
  *
  * What must always hold: only this file knows where the requests stand in the JSON. The typed view has the field `retries`,
@@ -31,21 +31,37 @@ export const retriesMax = 64;
 const noBase: Version = { hash: '0'.repeat(64), seq: integerMax };
 /** The signed form has this in place of `noBase` beside marks of returns. */
 const noBaseWithReturns: Version = { ...noBase, hash: 'f'.repeat(64) };
+/** The same beside resumes. A standby of 0.13.0 takes this one for a real version, and so keeps the list that it does not know. */
+const noBaseWithResumes: Version = { ...noBase, hash: 'e'.repeat(64) };
 
-// g[impl retry.field]
-/** The field `after` of a payload with requests, a displaced trial or marks of returns. `noBase` is signed only beside `retries`. */
+const requestKinds = ['retry', 'restart', 'resume'] as const;
+export type RequestKind = (typeof requestKinds)[number];
+
+export function requestKind({ restart, resume }: RetryScope): RequestKind {
+  return restart ? 'restart' : resume ? 'resume' : 'retry';
+}
+
+// g[impl retry.field] g[impl resume.field]
+/**
+ * The field `after` of a payload with requests, a displaced trial or marks of returns. `noBase` is signed only beside `retries`.
+ * A standby of 0.13.0 must print the same again, and drops an empty `retries` beside neither restarts nor a displaced trial.
+ */
 export function afterWithRetries(
-  retries: readonly Retry[],
+  requests: readonly Retry[],
   after: Version | undefined,
   displaced: Json | undefined,
   returns: Json | undefined,
 ): Json {
-  const restarts = retries.flatMap(({ restart, ...request }) => (restart ? [request] : []));
-  const hasOnlyReturns = returns !== undefined && retries.length === 0 && displaced === undefined;
+  const listOf = (kind: RequestKind) =>
+    requests.filter((one) => requestKind(one) === kind).map(({ restart: _a, resume: _b, ...entry }) => entry);
+  const [retries, restarts, resumes] = [listOf('retry'), listOf('restart'), listOf('resume')];
+  const hasOthers = returns !== undefined || resumes.length > 0;
+  const needsRetries = !hasOthers || retries.length + restarts.length > 0 || displaced !== undefined;
   return {
-    ...(after ?? (returns === undefined ? noBase : noBaseWithReturns)),
-    ...(!hasOnlyReturns && { retries: retries.filter(({ restart }) => !restart) }),
+    ...(after ?? (resumes.length > 0 ? noBaseWithResumes : hasOthers ? noBaseWithReturns : noBase)),
+    ...(needsRetries && { retries }),
     ...(restarts.length > 0 && { restarts }),
+    ...(resumes.length > 0 && { resumes }),
     ...(displaced !== undefined && { displaced }),
     ...(returns !== undefined && { returns }),
   };
@@ -53,25 +69,32 @@ export function afterWithRetries(
 
 /** Removes the requests, a displaced trial, the marks of returns and the placeholder `noBase` from the field `after`. */
 export function afterWithoutRetries(after: Version): Pick<Succession, 'after'> {
-  if (!('retries' in after || 'returns' in after)) return { after };
+  if (!('retries' in after || 'resumes' in after || 'returns' in after)) return { after };
   const {
     retries: _retries,
     restarts: _restarts,
+    resumes: _resumes,
     displaced: _displaced,
     returns: _returns,
     ...base
-  } = { retries: null, restarts: null, returns: null, displaced: null, ...after };
-  return base.hash === noBase.hash || base.hash === noBaseWithReturns.hash ? {} : { after: base };
+  } = { retries: null, restarts: null, resumes: null, displaced: null, returns: null, ...after };
+  const isPlaceholder = [noBase, noBaseWithReturns, noBaseWithResumes].some(({ hash }) => hash === base.hash);
+  return isPlaceholder ? {} : { after: base };
 }
 
 // g[impl retry.field]
 /** Undefined for a payload without requests. Null for a list that this program cannot read, which asks for nothing. */
 export function readRetries({ after }: JsonObject): readonly Retry[] | null | undefined {
-  if (!isObject(after) || after.retries === undefined) return undefined;
-  const { retries, restarts = [] } = after;
-  if (!isListOf(retries, isRetry) || !isListOf(restarts, isRestart)) return null;
-  if (retries.length + restarts.length === 0) return undefined;
-  return [...retries, ...restarts.map((request) => ({ ...request, restart: true as const }))];
+  if (!isObject(after) || (after.retries === undefined && after.resumes === undefined)) return undefined;
+  const { retries = [], restarts = [], resumes = [] } = after;
+  if (!isListOf(retries, isRetry) || !isListOf(restarts, isRestart) || !isListOf(resumes, isResume))
+    return null;
+  const requests = [
+    ...retries,
+    ...restarts.map((request) => ({ ...request, restart: true as const })),
+    ...resumes.map((request) => ({ ...request, resume: true as const })),
+  ];
+  return requests.length === 0 ? undefined : requests;
 }
 
 function isListOf(list: Json, isRequest: (entry: Json) => boolean): list is readonly Retry[] {
@@ -91,6 +114,12 @@ function isRestart(entry: Json): boolean {
   );
 }
 
+function isResume(entry: Json): boolean {
+  if (!isObject(entry)) return false;
+  const { clocks = {}, ...request } = entry;
+  return isObject(clocks) && Object.values(clocks).every(Number.isSafeInteger) && isRestart(request);
+}
+
 function isRetry(entry: Json): entry is Retry {
   if (!isObject(entry)) return false;
   const { seq, at, app, on, param, ...others } = entry;
@@ -108,10 +137,10 @@ function isRetry(entry: Json): entry is Retry {
 /** Adds a request, in place of the earlier ones that ask for a part of the same. */
 export function withRetry(payload: Payload, retry: Retry): Payload {
   const others = (payload.retries ?? []).filter((earlier) => !covers(retry, earlier));
-  const group = retry.restart && groupDigest(payload, retry.on);
+  const group = requestKind(retry) !== 'retry' && groupDigest(payload, retry.on);
   const all = [...others, { ...retry, ...(group && { group }) }];
-  const newest = (restart?: true) => all.filter((one) => one.restart === restart).slice(-retriesMax);
-  return { ...payload, retries: [...newest(), ...newest(true)] };
+  const newest = (kind: RequestKind) => all.filter((one) => requestKind(one) === kind).slice(-retriesMax);
+  return { ...payload, retries: requestKinds.flatMap(newest) };
 }
 
 /** Undefined when `on` is no group. */
@@ -120,10 +149,20 @@ export function groupDigest({ groups }: Payload, on: string | undefined): string
   return members && sha256Hex(utf8Bytes(members.join())).slice(0, 8);
 }
 
-function covers({ app, on, param, restart }: RetryScope, earlier: RetryScope): boolean {
-  if (restart !== earlier.restart) return false;
+function covers(later: RetryScope, earlier: RetryScope): boolean {
+  const { app, on, param } = later;
+  if (requestKind(later) !== requestKind(earlier)) return false;
   if (param !== undefined) return param === earlier.param && on === earlier.on;
   return (app === undefined || app === earlier.app) && (on === undefined || on === earlier.on);
+}
+
+export function clockKey(fingerprint: string): string {
+  return fingerprint.slice(0, 12);
+}
+
+/** When a request was published, by the clock of this member. */
+export function askedAtMs({ at, clocks }: Retry, fingerprint: string): number {
+  return (parseTimestamp(at) ?? 0) + (clocks?.[clockKey(fingerprint)] ?? 0) * 1_000;
 }
 
 /** The request that this very version published. */

@@ -65,6 +65,8 @@ export interface ListedApp {
   readonly isRetryable?: true;
   /** The entry is the config of the program around the node. */
   readonly isConfig?: true;
+  /** A hold without an end has lasted 24 hours. */
+  readonly isHoldForgotten?: true;
 }
 
 export type SealedReason = Pick<ListedApp, 'app' | 'sealedReason' | 'hasOwnReason' | 'tellsLeader'>;
@@ -97,6 +99,7 @@ const flagLetters = {
   isRetryable: 'y',
   hasRestartFailed: 's',
   isConfig: 'p',
+  isHoldForgotten: 'l',
 } as const;
 const flags = Object.keys(flagLetters) as (keyof typeof flagLetters)[];
 /** Stands for an empty `alsoFollows`. */

@@ -38,8 +38,7 @@ export function noticesField(notices: readonly FileNotice[], bytesMax: number): 
   const rows: Json[] = [];
   const rank = ({ kind }: FileNotice) => kinds.indexOf(kind);
   for (const { app, kind, path, count } of notices.toSorted((one, other) => rank(one) - rank(other))) {
-    const end = [...path].slice(-pathCharactersMax).join('');
-    const row = [app, kind, end === path ? path : `…${end}`, count];
+    const row = [app, kind, shortPath(path), count];
     if (utf8Length(JSON.stringify({ notices: [...rows, row] })) <= Math.min(bytesMax, noticesBytesMax))
       rows.push(row);
   }
@@ -52,6 +51,16 @@ export function readNotices(field: Json | undefined): readonly FileNotice[] {
     const [app, word, path, count] = Array.isArray(row) ? row : [];
     const kind = kinds.find((known) => known === word);
     const isValid = typeof app === 'string' && isName(app) && typeof path === 'string' && isCount(count);
-    return isValid && kind !== undefined ? [{ app, kind, path: path.replace(/\p{C}/gu, '?'), count }] : [];
+    return isValid && kind !== undefined ? [{ app, kind, path: shownText(path), count }] : [];
   });
+}
+
+export function shortPath(path: string): string {
+  const end = [...path].slice(-pathCharactersMax).join('');
+  return end === path ? path : `…${end}`;
+}
+
+/** A member's text without control characters. */
+export function shownText(text: string): string {
+  return text.replace(/\p{C}/gu, '?');
 }

@@ -136,7 +136,9 @@ it('a param that only other members have is not called unknown, and the advice n
   const own = { name: 'greeting', kind: 'text', value: 'hello', on: leader.fingerprint } as const;
   await leader.change({ kind: 'settings', set: [own], unset: [{ name: 'greeting' }] });
   grove.advance(5_000);
-  const message = expect.stringMatching(/greeting, which only other members have\..*--on/);
+  const message = expect.stringMatching(
+    /greeting, which only other members have\. Add the site's row.*--on node-2/,
+  );
   expect([problemsOf(member), problemsOf(leader)]).toMatchObject([[{ message }], [{ message }]]);
 });
 

@@ -231,7 +231,9 @@ it.each([
   const [node] = (await groveOf()) as [OperatedNode];
   const change = { kind: 'retry', scope };
   expect(await node.control.execute({ type: 'change', change } as never, me)).toMatchObject({
-    reason: { message: 'command.change.scope: must be an object with only app, on, param and restart' },
+    reason: {
+      message: 'command.change.scope: must be an object with only app, on, param, and restart or resume',
+    },
   });
 });
 

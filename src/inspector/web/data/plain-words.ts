@@ -47,6 +47,8 @@ export function eventWords({ type, data }: EventRecord): string {
       return `Two processes use the key of ${node('fp')}`;
     case 'grove.retry-asked':
       return 'The leader asked this node to try again what it undid or failed';
+    case 'grove.resume-asked':
+      return `The leader asked this node to end the hold of ${text('app')}`;
     case 'grove.restart-asked':
       return `The leader asked this node to restart ${text('app')}`;
     case 'grove.leader-state-recovered':

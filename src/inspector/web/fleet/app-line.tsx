@@ -1,4 +1,5 @@
 /** The table of apps, and its rows for one app on one member: its state, what it runs, and why it fails. */
+import { capitalised } from '../parts/sentence.tsx';
 import '../styles/fleet.css';
 import type { ComponentChildren } from 'preact';
 import {
@@ -6,6 +7,7 @@ import {
   fleetStateWord,
   isRetriable,
   reasonWithRelease,
+  repairWords,
   runsWords,
 } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
@@ -84,6 +86,7 @@ export function AppLine({
     cause_seq,
     output,
     needs_tell_leader,
+    repaired,
     definition,
     running_definition: running = definition,
   },
@@ -91,7 +94,7 @@ export function AppLine({
   status,
   children,
 }: AppLineProps) {
-  const isExplained = (reason ?? cause_seq ?? output ?? needs_tell_leader) !== undefined;
+  const isExplained = (reason ?? cause_seq ?? output ?? needs_tell_leader ?? repaired) !== undefined;
   return (
     <tbody class="app-line" data-app-line={`${app} on ${member.label}`}>
       <tr>
@@ -124,6 +127,7 @@ export function AppLine({
             {output !== undefined && reason?.includes(output) !== true && (
               <pre class="app-output">{output}</pre>
             )}
+            {repaired && <p class="faint">{capitalised(repairWords(repaired, momentText(repaired.at)))}.</p>}
             {needs_tell_leader && (
               <p class="faint">
                 To see the command's output here, put <code>tell_leader: true</code> into the definition.

@@ -1,9 +1,12 @@
-/** The entries of an unfolded member for its apps, host name and addresses. */
-import type { MemberName } from '../../contract.ts';
+/** The entries of an unfolded member for its apps, machine, host name and addresses. */
+
+import { roomText } from '../../../text/index.ts';
+import type { MemberName, ResultOf } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { query } from '../data/query.ts';
 import type { Membership } from '../grove/leader-only.tsx';
 import { Loaded } from '../parts/loaded.tsx';
+import { momentText } from '../parts/time.tsx';
 import { AppLine, AppsTable } from './app-line.tsx';
 
 export function MemberApps({ member, status }: { readonly member: MemberName; readonly status: Membership }) {
@@ -30,6 +33,11 @@ export function MemberApps({ member, status }: { readonly member: MemberName; re
           )}
         </Loaded>
       </dd>
+      <dt>Machine</dt>
+      <dd class="wrap">
+        {shown &&
+          (shown.machine ? <Machine machine={shown.machine} /> : <span class="faint">not reported</span>)}
+      </dd>
       <dt>Host name</dt>
       <dd class="wrap">{shown && (shown.hostname ?? <span class="faint">not reported</span>)}</dd>
       <dt>Addresses</dt>
@@ -41,6 +49,19 @@ export function MemberApps({ member, status }: { readonly member: MemberName; re
           </span>
         )}
       </dd>
+    </>
+  );
+}
+
+function Machine({ machine }: { readonly machine: NonNullable<ResultOf<'/grove/members/show'>['machine']> }) {
+  const { os, kernel, arch, memory_bytes, disk_bytes, disk_free_bytes, booted_at, as_of } = machine;
+  return (
+    <>
+      <bdi>{os}</bdi>, kernel <bdi>{kernel}</bdi>, <bdi>{arch}</bdi>
+      <br />
+      {`${roomText(memory_bytes)} memory, ${roomText(disk_free_bytes)} of ${roomText(disk_bytes)} disk free`}
+      <br />
+      booted {momentText(booted_at)} <span class="faint">(as of {momentText(as_of)})</span>
     </>
   );
 }
