@@ -69,7 +69,14 @@ async function tryNewKey(fleet) {
   await publish(fleet, list(3, 'new'), atOnce);
 
   const web = laptop.read(`${home}/web.yaml`);
-  assert.match(await publish(fleet, web.replaceAll('h2>', 'h4>'), { key: 'apps', exitCode: 4 }), /trust/);
+  assert.match(
+    await publish(fleet, web.replaceAll('h2>', 'h4>'), {
+      key: 'apps',
+      flags: `${onTrial} --accept untrusted-signer`,
+      exitCode: 4,
+    }),
+    /trust/,
+  );
   await serves(fleet, '<h2>Hi</h2>');
   await settles(fleet);
   await publish(fleet, web.replaceAll('h2>', 'h3>'));

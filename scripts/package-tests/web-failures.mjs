@@ -39,7 +39,8 @@ export async function tryFailures(site, image, repository) {
     'a reload that nginx ignores fails with its reason, and later reloads work': () =>
       tryIgnoredReloads(scene),
     'a certificate that contains its key is refused': async () => {
-      const set = 'cat third.crt third.key | seedling-ctl set https-certificate - --on site-1 --wait';
+      const set =
+        'cat third.crt third.key | seedling-ctl set https-certificate - --on site-1 --accept private-key --wait';
       assert.match((await scene.type(set, 4)).output, /contains a key/);
     },
     "a service's diagnosis has nginx's errors": async () => {
@@ -81,7 +82,7 @@ async function tryNames({ member, type }) {
   const set = async (app, names, exitCode = 0) =>
     (
       await type(
-        `printf '${names}' | seedling-ctl set ${app}-names - --kind multiline --on site-1 --wait`,
+        `printf '${names}' | seedling-ctl set ${app}-names - --kind multiline --on site-1 --accept refused-value --wait`,
         exitCode,
       )
     ).output;

@@ -120,7 +120,7 @@ async function tryMoreNames({ leader, member, type, shop, issue, publish }) {
   const visit = `curl -fsSL -w '%{url_effective}' --connect-to ::${member.address}:`;
   for (const name of [host, www])
     assert.equal(await leader.run(`${visit} ${name}/a?b`), `code 1, file 1\n${shop.url}a?b`);
-  const { output } = await type(`seedling-ctl set https-names ${host}. --on site-1 --wait`, 4);
+  const { output } = await type(`seedling-ctl set https-names ${host}. --on site-1 --wait`, 1);
   assert.match(output, /does not match the pattern/);
 }
 

@@ -151,7 +151,7 @@ it('runs on every site the release that apps fleet names, after each step of the
   await type('ben', `${clone}${commit('Add receipts')}`);
   expect(await deploy('ben', 'n')).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringMatching(/no member there trusts.*site-1, site-2.*\nSign .*nothing was signed/s),
+    stderr: expect.stringMatching(/no member there trusts.*site-1, site-2.*--accept untrusted-signer/s),
   });
   const trustBen = `cd; cp .ssh/grove-apps.pub ben.pub\n${page.take('on each machine')}`;
   for (const label of labels)
@@ -168,11 +168,13 @@ it('runs on every site the release that apps fleet names, after each step of the
   leader = await place.start('leader', { listen: leader.listening });
   expect(await deploy('ana', 'n')).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringMatching(/replaces release \d+ "\w+ Add receipts" \(ben, .*nothing was published/s),
+    stderr: expect.stringMatching(
+      /replaces release \d+ "\w+ Add receipts" \(ben, .*--accept stale-checkout/s,
+    ),
   });
   // i[verify ctl.hidden-question]
   const redirected =
-    "echo n | script -qc 'seedling-ctl apps deploy shop.yaml --on sites >~/log 2>&1' /dev/null";
+    "echo n | script -qc 'seedling-ctl apps deploy shop.yaml --on sites --accept stale-checkout >~/log 2>&1' /dev/null";
   for (const shown of [await type('ana', redirected), readFileSync(at('ana/log'), 'utf8')])
     expect(shown.match(/pull first|\[y\/N\]/g)).toEqual(['pull first', '[y/N]']);
   await type('ana', `git pull${commit('Fix totals')}`);

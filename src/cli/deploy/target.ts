@@ -1,8 +1,8 @@
 /** The place of a deploy as the leader sees it. It is read from short lists, because `/grove/payload` can have megabytes. */
-import { type AnswerOf, type Assignments, Names } from '../../operator/index.ts';
+import { type Assignments, Names } from '../../operator/index.ts';
 import { readSignedApp, type SignedApp, valuesOf } from '../../protocol/index.ts';
 import type { ValueAnswer } from '../answer-types.ts';
-import { type CommandContext, ifAnswered } from '../context.ts';
+import type { CommandContext } from '../context.ts';
 import { refusedError } from '../exit.ts';
 
 export interface Target {
@@ -13,8 +13,6 @@ export interface Target {
   readonly grove: Assignments;
   /** The release that the place has or inherits. A release on trial is not in force yet. */
   readonly inForce: SignedApp | null;
-  /** The keys that each member trusts. Empty from a node that does not lead. */
-  readonly trust: AnswerOf<'/grove/signers'>;
 }
 
 /** `listed`: the app's values on all levels. Refuses a place that the grove lacks. */
@@ -24,11 +22,7 @@ export async function findTarget(
   place: string | undefined,
   listed: readonly ValueAnswer[],
 ): Promise<Target> {
-  const [groups, signers] = await Promise.all([
-    request('/grove/groups'),
-    ifAnswered(request('/grove/signers')),
-  ]);
-  const members = signers?.members ?? (await request('/grove/members'));
+  const [groups, members] = await Promise.all([request('/grove/groups'), request('/grove/members')]);
   const values = listed
     .filter(({ tried }) => !tried)
     .map(({ name, value, member, group }) => {
@@ -54,6 +48,5 @@ export async function findTarget(
     on,
     grove,
     inForce: read.ok ? read.value : null,
-    trust: signers ?? { newest: null, members: [] },
   };
 }

@@ -7,6 +7,8 @@
 import { assignedDefinition } from '../../apps/index.ts';
 import type { Finding } from '../../apps/rules/index.ts';
 import {
+  type Accepting,
+  accepts,
   allValues,
   appOfParam,
   appValues,
@@ -29,7 +31,7 @@ import type { Caller } from '../change.ts';
 import type { NodeControl } from '../control.ts';
 import { appFindings, type Changed, plainSecrets, whereItLeads } from './findings.ts';
 import { refuseDataLoss } from './revert-warnings.ts';
-import { refuseSigner } from './untrusted-signer.ts';
+import { afterReports, refuseSigner } from './untrusted-signer.ts';
 
 export interface Foreseen {
   readonly objections: Objections;
@@ -43,6 +45,7 @@ export async function foreseeHarm(
   held: Payload,
   wanted: Change,
   secretValues: readonly string[],
+  options: Accepting & { readonly dry_run?: boolean | undefined },
 ): Promise<Foreseen> {
   const { control } = call;
   if (held.leader_fp !== control.ownFingerprint || !mayHarm(control, held, wanted)) return { objections: [] };
@@ -56,12 +59,13 @@ export async function foreseeHarm(
   const next = whereItLeads(changed);
   const isWayBack = wanted.derivedFrom === 'history';
   const ofApps = usesApps(after) ? await appFindings(call, wanted, changed) : undefined;
+  const isPatient = options.dry_run !== true && !accepts(options, 'untrusted-signer');
   const objections = [
     ...refuseDataLoss(held, next, isWayBack),
     ...(ofApps?.objections ?? []),
     ...(isWayBack ? [] : refusePlainPasswords(call, wanted, changed)),
     ...refuseLostValues(control, { ...changed, after: next }),
-    ...refuseUntrusted(control, held, next, wanted),
+    ...(await afterReports(() => refuseUntrusted(control, held, next, wanted), isPatient)),
     ...(wanted.derivedFrom === 'file' ? refuseEndedApps(held, next) : []),
   ];
   return { objections, ...(ofApps && { ofApps: ofApps.findings }) };

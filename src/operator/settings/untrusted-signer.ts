@@ -1,5 +1,6 @@
 /** The guard against a release that its members would refuse. The command line asks before it signs, and the leader before it publishes. */
-import { guarded, type Refused, refusesSigner, someOf } from '../../protocol/index.ts';
+import { setTimeout } from 'node:timers/promises';
+import { guarded, type Objections, type Refused, refusesSigner, someOf } from '../../protocol/index.ts';
 import type { GroveSigners } from '../signers-control.ts';
 
 // i[impl deploy.untrusted]
@@ -15,4 +16,19 @@ export function refuseSigner(
   );
   const labels = someOf(members.map(({ label }) => label));
   return members.length > 0 && refuses ? guarded('untrusted-signer', { name, signer, labels }) : null;
+}
+
+const looksMax = 20;
+const lookMs = 250;
+
+/** Asks again for some seconds while `look` objects: a script may have run `apps trust` a moment ago, whose report is still on its way. */
+export async function afterReports(
+  look: () => Objections | Promise<Objections>,
+  isPatient: boolean,
+): Promise<Objections> {
+  for (let looks = 1; ; looks += 1) {
+    const objections = await look();
+    if (!isPatient || looks === looksMax || objections.every((one) => one === null)) return objections;
+    await setTimeout(lookMs);
+  }
 }
