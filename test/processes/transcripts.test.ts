@@ -13,7 +13,7 @@ import { describeCtl, runCtl } from '../../src/cli/index.ts';
 import { releasedCommandLine, unpackReleased } from '../released/program.ts';
 import { holds } from '../released/transcripts/facts.ts';
 import { play } from '../released/transcripts/play.ts';
-import { notReplayed, steps } from '../released/transcripts/session.ts';
+import { notReplayed, steps, stepsOfToday } from '../released/transcripts/session.ts';
 import { readRecorded, writeRecorded } from '../released/transcripts/transcript-file.ts';
 import { createPlace } from './support.ts';
 
@@ -59,7 +59,7 @@ else
   it("today's programs agree with the release's transcript, but for the listed differences", {
     timeout,
   }, async () => {
-    const today = await play({ runCtl }, steps);
+    const today = await play({ runCtl }, stepsOfToday);
     const found = readRecorded().steps.flatMap(({ step, facts }, index) =>
       facts.filter((fact) => !holds(fact, today[index]?.facts ?? [])).map((fact) => `${step} | ${fact}`),
     );

@@ -4,6 +4,7 @@
  * A step is `NODE: WORDS`. `~/` is the session's directory, `{NODE}` a fingerprint and `{NODE address}` an address. `{invite}` and `{token}`
  * are the last ones printed, and `{closed day}` is the weekday in three days.
  * `wait` lets the nodes and their apps come to rest. A changed step needs a new recording.
+ * `[WORDS]` at the end of a step are given only to today's programs: a script must add them, as the changelog says.
  */
 
 export const nodes = ['office', 'clinic-7', 'clinic-8', 'spare', 'newcomer'] as const;
@@ -84,7 +85,7 @@ migrate: {command: [/bin/true]}
 confirm: {command: [/bin/true], within: 60s}`;
 }
 
-export const steps: readonly string[] = `
+const lines = `
   office: fingerprint
   office: ping
   office: grove members
@@ -288,8 +289,8 @@ export const steps: readonly string[] = `
   office: apply ~/records.yaml --dry-run
   office: apply ~/records.yaml --wait
   office: get users
-  office: set api-key '\${API_KEY}' --kind password
-  office: set api-key '\${API_KEY}' --kind password --accept stand-in
+  office: set api-key '\${API_KEY}' --kind password [--for-all]
+  office: set api-key '\${API_KEY}' --kind password --accept stand-in [--for-all]
   office: retry till
   office: retry till --accept unknown-app
   office: set release NOT-A-RELEASE --wait
@@ -374,7 +375,7 @@ export const steps: readonly string[] = `
   office: history stock
   office: undo --yes --wait
 
-  office: apps deploy ~/stock.yaml --key ~/daily --message "The first list again" --yes
+  office: apps deploy ~/stock.yaml --key ~/daily --message "The first list again" --yes [--accept stale-checkout]
   office: history stock
   office: apps rollback stock --dry-run
   office: apps fleet stock
@@ -390,6 +391,10 @@ export const steps: readonly string[] = `
 `
   .trim()
   .split(/\s*\n\s*/);
+
+const added = / \[(.*)\]$/;
+export const steps: readonly string[] = lines.map((line) => line.replace(added, ''));
+export const stepsOfToday: readonly string[] = lines.map((line) => line.replace(added, ' $1'));
 
 /** The commands of the guide that no step has, each with the reason. */
 export const notReplayed: { readonly [command: string]: string } = {
