@@ -151,7 +151,8 @@ it('a leader of 0.7.0 runs nothing for the upgrade, repairs its link, and goes b
 
   rmSync(`${www}/current`);
   await expect.poll(pages).toEqual(['current/index.html:2', 'data/orders:two cakes', 'v2/index.html:2']);
-  await leader.ask('apps', 'rollback', 'shop');
+  // Before 0.9.0, a leader kept no record of the releases that worked.
+  await leader.ask('apps', 'rollback', 'shop', '--accept', 'unproven');
   expect(pages()).toEqual(['current/index.html:1', 'data/orders:two cakes', 'v1/index.html:1']);
 });
 
@@ -165,7 +166,7 @@ it('a leader of 0.8.0 runs nothing for the upgrade, and rolls back through its r
     await answerOf(leader, command).toMatchObject(answer);
 
   for (const page of [2, 1]) {
-    await leader.ask('apps', 'rollback', 'shop');
+    await leader.ask('apps', 'rollback', 'shop', '--accept', 'unproven');
     expect(pages()).toEqual([`index.html:${page}`, 'migrated:1234']);
   }
 });
