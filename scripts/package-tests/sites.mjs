@@ -1,6 +1,7 @@
 /** Two shops behind NAT, run from the leader and from git alone: the inventory, a hand edit, a forgotten hold, a pinned site, a disk that fills. */
 import assert from 'node:assert/strict';
 import { Router, say } from './machines.mjs';
+import { PageBlocks } from './page-blocks.mjs';
 
 const stock = `app: stock
 user: root
@@ -15,12 +16,6 @@ const settings = `groups:
   shops:
     set:
       app-stock: { kind: app, file: apps/stock.yaml }
-members:
-  - sites.csv
-`;
-const pin = `  - shop-3:
-      set:
-        app-stock: {kind: app, file: apps/stock-14.signed}
 `;
 
 /**
@@ -42,7 +37,7 @@ export async function trySites(site, image) {
   }
   office.write('apps/stock.yaml', stock);
   office.write('sites.csv', 'label,groups,town\nshop-1,shops,Nelson\nshop-3,shops,Picton\n');
-  office.write('settings.yaml', settings);
+  office.write('settings.yaml', `${settings}members: sites.csv\n`);
   /** @param {number} release */
   const sign = (release) =>
     office.run(`echo ${release} >apps/stock/release; seedling-ctl apps sign apps/ --key signing </dev/null`);
@@ -53,8 +48,9 @@ export async function trySites(site, image) {
   await sign(14);
   await office.run('seedling-ctl rollout --wait --all');
   await job();
-  await office.run('cp apps/stock.yaml.signed apps/stock-14.signed');
-  office.write('settings.yaml', settings + pin);
+  const page = new PageBlocks('docs/reference/releases.md');
+  await office.run(page.take('in the repository'));
+  office.write('settings.yaml', settings + page.take('in settings.yaml'));
   for (const release of [15, 16]) {
     await sign(release);
     await job();

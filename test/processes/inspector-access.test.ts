@@ -254,8 +254,8 @@ describe('with a session', () => {
   // w[verify page.requests]
   it('a request is answered as the operator interface answers it', async () => {
     expect(await call(page, session, '/server/ping')).toEqual({ result: {} });
-    expect(await call(page, session, '/grove/members')).toEqual({
-      result: await node.ask('grove', 'members'),
+    expect(await call(page, session, '/grove/params')).toEqual({
+      result: await node.ask('grove', 'params'),
     });
     expect(await call(page, session, '/nothing')).toMatchObject({ error: { code: 'unknown_method' } });
     expect(await call(page, session, '/grove/invite', { fingerprint: 'x', label: 'y' })).toMatchObject({

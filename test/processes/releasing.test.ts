@@ -280,6 +280,8 @@ it('runs on every site the release that apps fleet names, after each step of the
   await expectRunning(undefined, undefined, undefined);
   expect(['server.js', 'orders'].filter((name) => existsSync(at('site-1/shop', name)))).toEqual(['orders']);
   page.assertAllTaken();
+  // The part `sites` of the package tests runs these.
+  for (const comment of ['in the repository', 'in settings.yaml']) reference.take(comment);
   reference.assertAllTaken();
 }, 900_000);
 

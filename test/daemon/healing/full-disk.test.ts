@@ -134,7 +134,8 @@ describe.runIf(canMount)('a member', () => {
       const started = await start();
       await leader.run('set', 'release', '3');
       await expectToFollow(leader, started);
-      await soon(() => expect(rowOf()).toMatchObject({ state: 'failing', problems: [code] }));
+      const problems = code === 'disk-full' ? [code, 'disk-low'] : [code];
+      await soon(() => expect(rowOf()).toMatchObject({ state: 'failing', problems }));
       expect(read('route.conf')).toBe('2');
       if (code === 'disk-full') disk.empty();
       else remount('rw');
