@@ -87,15 +87,22 @@ it("a member's app is restarted and diagnosed with its buttons, and the output s
   await dialog.getByRole('alert').getByText('nelson is off').waitFor();
 });
 
-it("a member's row names a hand edit that it has repaired", async ({ place, browser }) => {
+it("a member's row ends a hold, and names the hand edit that is then repaired", async ({
+  place,
+  browser,
+}) => {
   const [leader, site] = await growGrove(place, ['office', 'nelson']);
   const [file, target] = [join(place.path, 'shop.json'), join(place.path, '<b>.conf')];
   writeFileSync(file, JSON.stringify({ app: 'shop', render: [{ target, template: 'right' }] }));
   await site.ask('apps', 'apply', file);
   await site.ask('apps', 'hold', 'shop');
   writeFileSync(target, 'edited');
-  await leader.ask('apps', 'resume', 'shop', '--on', 'nelson');
   const page = await browser.open(leader, { view: 'members' });
   await page.getByRole('button', { name: 'More about nelson' }).click();
+  await page.getByRole('button', { name: 'Resume shop on nelson' }).click();
+  await page
+    .getByRole('dialog')
+    .getByRole('button', { name: /^Resume/ })
+    .click();
   await page.getByText(`A hand edit of ${target} was repaired`).waitFor();
 });

@@ -145,7 +145,15 @@ const controls: { readonly [command: string]: MakeControl } = {
           advised: flag === undefined ? undefined : { on },
         }),
   'apps retry': ofApp('Retry', '/apps/retry', 'The app is given its newest values again.'),
-  'apps resume': ofApp('Resume', '/apps/resume', 'The app takes changes again.'),
+  'apps resume': ([app = '', , on], about) =>
+    on === undefined
+      ? confirm(`Resume ${app}`, '/apps/resume', { app }, 'The app takes changes again.')
+      : confirm(
+          `Resume ${app} on ${about?.label ?? on}`,
+          '/grove/resume',
+          { app, on },
+          'The hold that was set on site ends, and hand edits of the files are overwritten.',
+        ),
   'apps run': ofApp('Run', '/apps/run', 'Its files are written again and its commands run.'),
   'apps install': ofApp('Install', '/apps/install/invoke', 'Its install command runs.'),
   'apps show': ([app]) => link(`Show the app ${app}`, 'node', app),
