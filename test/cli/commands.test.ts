@@ -69,7 +69,7 @@ describe('with --json', () => {
 
   // i[verify ctl.json]
   it('every changing command prints the node’s result and nothing else', async () => {
-    expect(await json('keys', 'authorise', other, 'Ana')).toEqual({});
+    expect(await json('keys', 'authorise', other, 'Ana')).toEqual({ role: 'admin', role_before: null });
     expect(await json('keys', 'revoke', other)).toEqual({});
     expect(await json('audit', '--limit', '1')).toEqual(await result('/server/audit', { limit: 1 }));
     expect(await text('audit')).toMatch(
