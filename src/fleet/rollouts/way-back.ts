@@ -18,13 +18,19 @@ import {
   type VersionEffect,
 } from './likely-cause.ts';
 
+interface History {
+  readonly members: readonly JudgedMember[];
+  readonly effectOf: EffectOf;
+  readonly newestSeq: number;
+}
+
 // g[impl report.way-back]
 /** What to do in place of an undo of the cause; undefined where the undo is right. `troubles`: none for a lost member. */
 export function revertInstead(
   cause: LikelyCause,
   troubles: readonly AppTrouble[],
   member: JudgedMember,
-  { members, effectOf }: { readonly members: readonly JudgedMember[]; readonly effectOf: EffectOf },
+  { members, effectOf, newestSeq }: History,
 ): PartialRevert | undefined {
   const [app] = troubles.map((trouble) => trouble.app);
   const { heard } = member.evidence;
@@ -45,7 +51,17 @@ export function revertInstead(
     if (hasWorked || effect.rotated().some((name) => names.includes(name))) break;
     firstBad = seq;
   }
-  return firstBad === cause.seq && rotated.length === 0 ? undefined : { seq: firstBad - 1, names };
+  if (firstBad === cause.seq && rotated.length === 0) return undefined;
+  const since = downFrom(newestSeq, firstBad - 1).flatMap((seq) => effectOf(seq) ?? []);
+  return { seq: firstBad - 1, names, level: onlyLevel(since, member.fp, names) };
+}
+
+/** The member's level, if these versions have also changed the params for others alone. */
+function onlyLevel(versions: readonly VersionEffect[], fingerprint: string, names: readonly string[]) {
+  const own = versions.filter((effect) => effect.changedFor(fingerprint, names).length > 0);
+  const levels = new Set(own.flatMap((effect) => effect.levelsOf(names)));
+  const hasOthers = versions.some((effect) => effect.levelsOf(names).some((level) => !levels.has(level)));
+  return hasOthers && levels.size === 1 ? [...levels][0] : undefined;
 }
 
 /** By the members of one answer, so that a thousand failing members cost one search. */

@@ -4,7 +4,7 @@ import type { NextSteps } from '../../../protocol/index.ts';
 import type { GroveStanding, SharedTrouble } from '../../contract.ts';
 import { can, standingQuery } from '../data/node.ts';
 import { leaderVerdict } from '../data/verdict.ts';
-import { openDialog, revertTitle, type UndoTarget } from '../grove/dialog-state.ts';
+import { openDialog, revertTarget, revertTitle, type UndoTarget } from '../grove/dialog-state.ts';
 import { Counts, StandBar } from '../parts/counts.tsx';
 import { useHeight } from '../parts/height.ts';
 import { Icon } from '../parts/icon.tsx';
@@ -133,10 +133,10 @@ export function Undo({ target, text = 'Undo' }: { readonly target: UndoTarget; r
 export function Revert({ steps }: { readonly steps: NextSteps }) {
   const action = steps.actions?.find(({ command }) => command === 'grove revert');
   if (action === undefined || !can('/grove/revert')) return null;
-  const [seq, names] = [Number(action.args[0]), action.args.slice(1)];
+  const target = revertTarget(action.args);
   return (
-    <button type="button" onClick={() => (openDialog.value = { kind: 'revert', seq, names })}>
-      <Icon name="undo" /> {revertTitle(seq, names)}
+    <button type="button" onClick={() => (openDialog.value = { kind: 'revert', ...target })}>
+      <Icon name="undo" /> {revertTitle(target)}
     </button>
   );
 }

@@ -9,7 +9,7 @@ import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
 import { can, isHandedOver, standing } from '../data/node.ts';
 import { sentence, WithCommands } from '../parts/sentence.tsx';
-import { type OpenDialog, openDialog, revertTitle } from './dialog-state.ts';
+import { type OpenDialog, openDialog, revertTarget, revertTitle } from './dialog-state.ts';
 
 type Control =
   | { readonly text: string; readonly href: string }
@@ -91,10 +91,10 @@ const controls: { readonly [command: string]: MakeControl } = {
     const effect = 'This node stops warning of its key. The key itself stays valid.';
     return confirm('Note that it is destroyed', '/grove/revoke', { fingerprint, destroyed: true }, effect);
   },
-  'grove revert': ([seq, ...names]) =>
-    names.includes('NAME')
+  'grove revert': (args) =>
+    args.includes('NAME')
       ? link('the history', 'history')
-      : open(revertTitle(Number(seq), names), '/grove/revert', { kind: 'revert', seq: Number(seq), names }),
+      : open(revertTitle(revertTarget(args)), '/grove/revert', { kind: 'revert', ...revertTarget(args) }),
   undo: ([seq]) => open(`Undo version ${seq}`, '/grove/undo', { kind: 'undo', target: { seq: Number(seq) } }),
   'grove dismiss': ([hash = '']) =>
     confirm(

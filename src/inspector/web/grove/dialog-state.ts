@@ -34,7 +34,7 @@ export type OpenDialog =
       readonly app: string;
       readonly advised?: { readonly on: string | undefined } | undefined;
     }
-  | { readonly kind: 'revert'; readonly seq: number; readonly names?: readonly string[] }
+  | ({ readonly kind: 'revert' } & RevertTarget)
   | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }
   /** One request, after a question. */
   | {
@@ -74,6 +74,26 @@ export function closeDialog(): void {
   openDialog.value = null;
 }
 
-export function revertTitle(seq: number, names: readonly string[]): string {
+export interface RevertTarget {
+  readonly seq: number;
+  /** Only these params. */
+  readonly names?: readonly string[];
+  /** Only the values of this level. */
+  readonly level?: { readonly on: string } | { readonly on_all: true };
+}
+
+/** From the arguments of an advised `revert`. */
+export function revertTarget([seq, ...words]: readonly string[]): RevertTarget {
+  const flagAt = words.findIndex((word) => word === '--on' || word === '--on-all');
+  if (flagAt === -1) return { seq: Number(seq), names: words };
+  const on = words[flagAt + 1];
+  return {
+    seq: Number(seq),
+    names: words.slice(0, flagAt),
+    level: on === undefined ? { on_all: true } : { on },
+  };
+}
+
+export function revertTitle({ seq, names = [] }: RevertTarget): string {
   return `Revert ${names.length === 0 ? '' : `${names.join(', ')} `}to version ${seq}`;
 }

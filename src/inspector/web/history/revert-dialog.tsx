@@ -1,28 +1,26 @@
 /** Makes the params what they were at a version, as `seedling-ctl revert` does, after showing what that changes. */
 
 import { useState } from 'preact/hooks';
-import { closeDialog, revertTitle } from '../grove/dialog-state.ts';
+import { closeDialog, type RevertTarget, revertTitle } from '../grove/dialog-state.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Tick } from '../parts/tick.tsx';
 import { GoingBack } from './going-back.tsx';
 
-interface RevertDialogProps {
-  readonly seq: number;
+interface RevertDialogProps extends RevertTarget {
   /** Of a replaced version, whose number another version has too. */
   readonly hash?: string | undefined;
-  /** Only these params. */
-  readonly names?: readonly string[];
 }
 
 // w[impl view.revert]
-export function RevertDialog({ seq, hash, names = [] }: RevertDialogProps) {
+export function RevertDialog({ seq, hash, names = [], level }: RevertDialogProps) {
   const [secrets, setSecrets] = useState(false);
   const [groups, setGroups] = useState(false);
-  const title = revertTitle(seq, names);
+  const title = revertTitle({ seq, names });
   const isWhole = names.length === 0;
   const wanted = {
     ...(hash === undefined ? { seq } : { hash }),
     ...(isWhole ? {} : { names }),
+    ...level,
     ...(secrets ? { secrets } : {}),
     ...(groups ? { groups } : {}),
   };
