@@ -129,7 +129,9 @@ it('a secret that the founder could not read keeps its readers for the next valu
   await setSecret(office, 'root-key', 'one', '--for', 'office');
   await spread(office, founder, reader);
   const printed = await founder.run('grove', 'found-again', '--accept=leader-heard');
-  expect(printed.match(/param set db-password .*/g)).toEqual([expect.stringMatching(/--for clinic-2$/)]);
+  expect(printed.match(/seedling-ctl set db-password .*/g)).toEqual([
+    expect.stringMatching(/--for clinic-2$/),
+  ]);
   expect(await founder.run('status')).toContain('cannot read db-password, root-key');
   await reader.run('grove', 'join', '--instead', /grove1:\S+/.exec(printed)?.[0] ?? '');
   await setSecret(founder, 'db-password', 'two');

@@ -242,7 +242,7 @@ it.runIf(mayMount)(
         values: { door: 'sesame' },
         secretNames: ['door'],
       };
-      return new Promise((resolve) => actions.renderFile(wanted, resolve));
+      return renderFile(actions, wanted);
     };
     for (const name of ['new', 'old'])
       expect(await write(name, '600')).toMatchObject({ failure: { kind: 'mode' } });
