@@ -38,7 +38,7 @@ function takeFrame(frame: FeedFrame): void {
   }
 }
 
-/** A node of 0.13.0 does not say when it began to record, so a gap stands for the time before. */
+/** The previous release does not say when it began to record, so a gap stands for the time before. */
 function withBeginning(past: Past, now: number): Past {
   const gap = { kind: 'gap', at: past.records[0]?.at ?? now } as const;
   return past.beginning === undefined ? { ...past, records: [gap, ...past.records] } : past;
