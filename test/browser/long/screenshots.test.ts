@@ -67,7 +67,7 @@ beforeAll(async () => {
     '--message',
     'Summer hours',
   );
-  await set('smtp-password', 'correct-horse', '--kind', 'password');
+  await set('smtp-password', 'correct-horse', '--kind', 'password', '--for-all');
   for (const [index, clinic] of clinics.entries()) {
     await addApp(clinic, 'till', 'firmware', index === 2 ? '1.5.0' : 'none');
     await addApp(clinic, 'chrony', 'ntp-server');
