@@ -135,7 +135,7 @@ it('shows a revocation with its notes as one message until it is dismissed, and 
   browser,
 }) => {
   const [leader] = await growGrove(place, ['clinic-1', 'clinic-2']);
-  await leader.ask('set', 'door-code', 'k8Zq2mXw91', '--kind', 'password');
+  await leader.ask('set', 'door-code', 'k8Zq2mXw91', '--kind', 'password', '--for-all');
   await leader.ask('set', 'till-code', 'p4Lr7vNc35', '--kind', 'password', '--on', 'clinic-2');
   await leader.ask('set', 'till-number', '7', '--on', 'clinic-2', '--wait');
   const page = await browser.open(leader, { view: 'members' });

@@ -253,7 +253,7 @@ it('the leader warns of a secret that two apps of a member take at different hou
     await follow(member, 'database', 'login', { params, window: 'quiet-hours' });
     await follow(member, 'client', 'login', { params });
   }
-  expect((await run('set login A-long-password-1 --kind password')).stderr).toContain(
+  expect((await run('set login A-long-password-1 --kind password --for-all')).stderr).toContain(
     'client on annex: it shares the secret login with database, which waits for the window quiet-hours',
   );
   expect((await run('set release 2')).stderr).not.toContain('shares');

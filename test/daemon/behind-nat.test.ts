@@ -194,7 +194,7 @@ it('the version that admits a machine has its keys: directly, through a member, 
   await office.run('group', 'add', 'north', 'hub');
   await office.run('group', 'add', 'south', 'office');
   for (const [name, ...level] of [
-    ['for-all'],
+    ['for-all', '--for-all'],
     ['for-north', '--on', 'north'],
     ['for-south', '--on', 'south'],
   ])

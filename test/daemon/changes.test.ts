@@ -161,7 +161,7 @@ describe('undo', () => {
   it('takes back one version with its secrets and groups, and leaves what changed later', async () => {
     const leader = await twoGroups();
     const start = await leader.json('grove', 'export');
-    await leader.run('set', 'key', '--kind', 'password', '--file', fileOn(leader, 'first'));
+    await leader.run('set', 'key', '--kind', 'password', '--for-all', '--file', fileOn(leader, 'first'));
     await leader.run('set', 'key', '--file', fileOn(leader, 'second'));
     await leader.run('undo');
     expect((await leader.json('set', 'key', '--file', fileOn(leader, 'first'))).changes).toEqual([]);

@@ -91,7 +91,7 @@ it('revokes several members in one version or none, and names what it drops', as
   const [leader, one, two] = (await groveOf('one', 'two')) as [OperatedNode, OperatedNode, OperatedNode];
   await leader.run('group', 'add', 'north', 'one');
   await leader.run('set', 'town', 'Nelson', '--on', 'two');
-  const { seq } = await leader.json('set', 'key', 'first', '--kind', 'password');
+  const { seq } = await leader.json('set', 'key', 'first', '--kind', 'password', '--for-all');
   for (const other of ['three', 'office'])
     expect(await leader.attempt('revoke', 'one', other)).toMatchObject({ exitCode: 1 });
   const said = await leader.run('revoke', 'one', 'two', 'ONE');

@@ -147,7 +147,7 @@ it('standby add waits for a member whose first link is a moment away', async () 
 });
 
 // g[verify payload.room] i[verify ctl.secret-warning]
-it('apply warns of a password as plain text, and status of a grove that is four fifths full', async () => {
+it('apply refuses a password as plain text, and status warns of a grove that is four fifths full', async () => {
   const [leader] = (await groveOf()) as Three;
   const file = join(temporaryDirectory(), 'params.json');
   const apply = (set: object, ...options: readonly string[]) => {
@@ -155,7 +155,7 @@ it('apply warns of a password as plain text, and status of a grove that is four 
     return leader.run('grove', 'apply', file, ...options);
   };
   for (const options of [['--dry-run'], []])
-    expect(await apply({ 'smtp-password': 'hunter2' }, ...options)).toContain(
+    await expect(apply({ 'smtp-password': 'hunter2' }, ...options)).rejects.toThrow(
       'smtp-password looks like a secret',
     );
 

@@ -169,7 +169,7 @@ async function start({ hasHelper = true, dataDir = withDatabase(temporaryDirecto
         path('settings.json'),
         JSON.stringify({ set: { 'app-web': { kind: 'app', value }, ...values } }),
       );
-      return run('apply', path('settings.json'), '--accept=holding', ...flags);
+      return run('apply', path('settings.json'), '--accept=holding,untrusted-signer,shared-file', ...flags);
     },
   };
 }
@@ -187,7 +187,7 @@ describe.each([
     await assign(other.sign(textOf(web('two', { migrate: shell('touch newer') }))));
     await followed();
     trust(key);
-    await run('undo', '--accept=holding');
+    await run('undo', '--accept=holding,failed-value');
     await followed();
     expect(runs()).toEqual(['two 0', 'one 0']);
   });

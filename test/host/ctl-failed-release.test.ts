@@ -37,7 +37,7 @@ it('warns of each change that makes a member run its failed release again, and o
     'group add sites site',
     'group add north office',
     'set port 1',
-    'set door made-up-1 --kind password',
+    'set door made-up-1 --kind password --for-all',
   ])
     await warns(words);
   expect([await deploy('good'), await warns('set port 2'), await deploy('broken')]).toEqual([

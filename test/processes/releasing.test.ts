@@ -174,7 +174,7 @@ it('runs on every site the release that apps fleet names, after each step of the
   });
   // i[verify ctl.hidden-question]
   const redirected =
-    "echo n | script -qc 'seedling-ctl apps deploy shop.yaml --on sites --accept stale-checkout >~/log 2>&1' /dev/null";
+    "echo >>shop/server.js; echo n | script -qc 'seedling-ctl apps deploy shop.yaml --on sites --accept stale-checkout >~/log 2>&1' /dev/null; git checkout -q shop";
   for (const shown of [await type('ana', redirected), readFileSync(at('ana/log'), 'utf8')])
     expect(shown.match(/pull first|\[y\/N\]/g)).toEqual(['pull first', '[y/N]']);
   await type('ana', `git pull${commit('Fix totals')}`);

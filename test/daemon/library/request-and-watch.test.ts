@@ -158,7 +158,14 @@ it('gives a revoked node the values that it had in every read, also after a rest
   await leader.run('group', 'add', 'staging', 'site');
   for (const [prefix, ...level] of [['production'], ['staging', '--on', 'staging']]) {
     await leader.run('set', 'host', `${prefix}-db`, ...level);
-    await leader.run('set', 'token', `${prefix}-token`, '--kind', 'password', '--accept=holding', ...level);
+    await leader.run(
+      'set',
+      'token',
+      `${prefix}-token`,
+      '--kind',
+      'password',
+      ...(level.length > 0 ? level : ['--for-all']),
+    );
   }
   await expectToFollow(leader, member);
   const running = watched(member, 'host');
