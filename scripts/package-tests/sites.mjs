@@ -23,7 +23,7 @@ const settings = `groups:
  * @param {string} image
  */
 export async function trySites(site, image) {
-  site.smallDisk('shop-1');
+  site.smallDisk('shop-1', 450);
   const office = await site.boot('office', 163, image);
   const first = await site.boot('shop-1', 164, image, new Router(161));
   const third = await site.boot('shop-3', 165, image, new Router(162));
