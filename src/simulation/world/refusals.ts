@@ -27,12 +27,7 @@ export class RefusalBook {
     this.#index = null;
   }
 
-  /** Notes that the present step has nothing to act on. */
-  skip(reason: string): void {
-    this.asked(reason);
-  }
-
-  /** Notes a request, and returns the function that takes its answer. Without an answer, `reason` stays. */
+  /** Notes a request, and returns the function that takes its answer. Without an answer, as for a step that has nothing to act on, `reason` stays. */
   asked(reason: string): (answer: SettledRequest) => void {
     if (this.#index === null) return () => {};
     const step = { index: this.#index, reason };
