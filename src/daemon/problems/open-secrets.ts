@@ -1,6 +1,5 @@
 /** Files with a secret that every user can read. An earlier release wrote them, or somebody has opened them since. */
-import { modeInSeal } from '../../apps/changes/index.ts';
-import { isOpen, readMadeFrom } from '../../apps/index.ts';
+import { isOpen, modeInSeal, readMadeFrom } from '../../apps/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../../store/index.ts';

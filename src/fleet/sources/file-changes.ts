@@ -46,7 +46,7 @@ export function firstNames(paths: readonly string[]): string {
 
 /** Such a file only keeps a wholly ignored directory in the repository. */
 export function isPlaceholder(path: string): boolean {
-  return /(?:^|\/)\.(?:gitignore|gitkeep|keep)$/.test(path);
+  return /(?:^|\/)\.(?:gitignore|gitkeep|keep)\/?$/.test(path);
 }
 
 /** The top directories of these files, each with its slash. Placeholders do not count. */
