@@ -95,6 +95,7 @@ it("a member's row ends a hold, and names the hand edit that is then repaired", 
   const [file, target] = [join(place.path, 'shop.json'), join(place.path, '<b>.conf')];
   writeFileSync(file, JSON.stringify({ app: 'shop', render: [{ target, template: 'right' }] }));
   await site.ask('apps', 'apply', file);
+  await expect.poll(() => readFileSync(target, 'utf8')).toBe('right');
   await site.ask('apps', 'hold', 'shop');
   writeFileSync(target, 'edited');
   const page = await browser.open(leader, { view: 'members' });
