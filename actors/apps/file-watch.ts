@@ -266,6 +266,8 @@ export class FileWatch {
     const [newest] = store.apps.operations(app, 1);
     if (row === null || !row.installed || !isCompared(row.definition) || newest?.state === 'running')
       return null;
+    // An edit under a hold is no fight with another program, so the end of the hold repairs it at once.
+    if (row.hold !== null) this.#noted.delete(app);
     if (isUnderWay(row.phase) || row.hold !== null || this.#parts.fetches?.holdsRun(row)) return null;
     // An undone app runs with the `prepare` of its last good state.
     if (
