@@ -54,10 +54,10 @@ export function invitationLines(
 
 /** Writes the script that the invitation names. Its home directory has the demo's signing key, and takes the cache of uploads. */
 export function writeCtlScript(cast: Cast, { path }: DemoDirectory): void {
-  const command = [process.execPath, program, '--data-dir', cast.leader.dataDir].map(quoted).join(' ');
+  const command = [process.execPath, program].map(quoted).join(' ');
   const text = `#!/bin/sh
 unset SEEDLING_HOST SEEDLING_FINGERPRINT XDG_CACHE_HOME
-export HOME=${quoted(laptopOf(cast).laptop)}
+export HOME=${quoted(laptopOf(cast).laptop)} SEEDLING_DATA_DIR=${quoted(cast.leader.dataDir)}
 exec ${command} "$@"
 `;
   writeFileSync(join(path, script), text, { mode: 0o700 });
