@@ -57,7 +57,7 @@ async function tryFailingScript(pair) {
   await offerAgent(pair, '1.3', failing);
   await assert.rejects(
     declare(pair, 'agent', { ...agent, packages: ['agent=1.3'] }),
-    /undid.*package agent.*exit status 1/s,
+    /was undone.*package agent.*exit status 1/s,
   );
   assert.equal(await pair.member.run(`dpkg --audit; ${running}`), '1.1');
   await declare(pair, 'agent', agent);
@@ -69,7 +69,7 @@ async function tryVersionBack(pair) {
   await offerAgent(pair, '1.2');
   await assert.rejects(
     declare(pair, 'agent', { ...agent, packages: ['agent=1.2', 'libagent=1.2'] }),
-    /undid/,
+    /was undone/,
   );
   assert.equal(await member.run(running), '1.1');
   await declare(pair, 'agent', agent);

@@ -195,7 +195,7 @@ async function tryFirstUndo(pair) {
       `ls /etc/systemd/system/multi-user.target.wants >>/run/tried-${unit}; false`,
     ];
     const app = { render, restart: { unit, enable: true }, confirm: { command, within: '2s' } };
-    await assert.rejects(declare(pair, unit, app), /undid/);
+    await assert.rejects(declare(pair, unit, app), /was undone/);
     assert.match(
       await member.run(`cat /run/tried-${unit}`),
       new RegExp(`^${unit.replace('sshd', 'ssh')}.service`, 'm'),

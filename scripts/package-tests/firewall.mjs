@@ -50,8 +50,8 @@ export async function tryFirewall(site, image) {
     await inForce(good, left());
     let said = '';
     const namesAll = async () => {
-      said = (await leader.attempt('seedling-ctl grove rollout')).output;
-      return clinics.every(({ name }) => new RegExp(`${name}.*undid grove-net`).test(said));
+      said = (await leader.attempt('seedling-ctl --json rollout')).output;
+      return clinics.every(({ name }) => new RegExp(`${name}[^"]*undid grove-net`).test(said));
     };
     await until(() => `the leader names every member:\n${said}`, namesAll, left());
     const seconds = Math.round((performance.now() - since) / 1_000);

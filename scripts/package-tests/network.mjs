@@ -114,8 +114,8 @@ export async function tryFullDisk(site, image) {
   await cutOffWithFullDisk('192.0.2.0/26');
   // Once the member has noticed its full disk, the leader names the disk in place of the undo.
   await leader.shows(
-    'seedling-ctl grove rollout',
-    /clinic-3.*(?:undid .*grove-net|disk is full)/,
+    'seedling-ctl --json rollout',
+    /clinic-3[^"]*(?:undid [^"]*grove-net|disk is full)/,
     undoneWithinMs,
   );
   assert.match(await member.run(rules), /daddr != 192\.0\.2\.0\/26/);
@@ -160,7 +160,11 @@ async function beginWith({ leader, member }, recipe, words) {
  * @param {string} param a part of its name
  */
 function undone({ leader }, param) {
-  return leader.shows('seedling-ctl grove rollout', new RegExp(`clinic-3.*undid .*${param}`), undoneWithinMs);
+  return leader.shows(
+    'seedling-ctl --json rollout',
+    new RegExp(`clinic-3[^"]*undid [^"]*${param}`),
+    undoneWithinMs,
+  );
 }
 
 /**

@@ -39,7 +39,7 @@ export async function tryPodman({ leader, type }, member) {
     assert.equal(await member.run(page), name);
     if (name === 'one') await member.run('tar -c /etc/hostname | podman import -q - other');
   }
-  await assert.rejects(release('deaf', 9), /undid/);
+  await assert.rejects(release('deaf', 9), /was undone/);
   await member.shows(page, /^three$/m);
   assert.equal(await member.run('podman image exists other; podman images -q | sort -u | wc -l'), '3');
 }

@@ -126,7 +126,7 @@ WantedBy=multi-user.target\n`,
   const site443 = `curl -sS --cacert site.crt --resolve clinic.example.org:443:${member.address} https://clinic.example.org/`;
   assert.equal(await leader.run(site443), 'site 8080');
   assert.equal(await member.run('stat --format=%a /etc/nginx/site.key'), '600');
-  assert.match(await publish('site-upstream 127.0.0.1:8099', 4), /clinic-3 undid site-upstream/);
+  assert.match(await publish('site-upstream 127.0.0.1:8099', 4), /failed on clinic-3, and was undone/);
   await leader.shows(site443, /^site 8080$/, 5_000);
   say('nginx serves the site with its certificate, and an upstream that does not answer is undone');
 
@@ -171,9 +171,9 @@ WantedBy=multi-user.target\n`,
     "tr '\\0' '\\n' </proc/$(systemctl show --value --property=MainPID reporter)/environ | grep -E 'REPORT|API' | sort";
   const expected = 'API_TOKEN=a$b "c"\nREPORT_TO=ops@example.org';
   assert.equal(await member.run(variables), expected);
-  assert.match(await publish('report-address ops@example.com', 4), /clinic-3 undid report-address/);
+  assert.match(await publish('report-address ops@example.com', 4), /failed on clinic-3, and was undone/);
   assert.equal(await member.run(variables), expected);
-  assert.match(await publish('report-address ops@example.net', 4), /clinic-3 undid report-address/);
+  assert.match(await publish('report-address ops@example.net', 4), /failed on clinic-3, and was undone/);
   assert.equal(await member.run(variables), expected);
   await publish('report-address ops@example.org', 0);
   say(

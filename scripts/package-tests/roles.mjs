@@ -147,7 +147,7 @@ async function tryPostgres(pair) {
   await member.run(query(pair, 'CREATE TABLE visits AS SELECT 42'));
   assert.equal(await member.run('stat --format=%U /etc/postgresql/grove.conf'), 'postgres');
   assert.match(await publish('db-connections 99999999 --timeout 40', 4), /check exited/);
-  assert.match(await publish('db-connections 1', 4), /clinic-3 undid db-connections/);
+  assert.match(await publish('db-connections 1', 4), /failed on clinic-3, and was undone/);
   await member.shows(connections, /^50$/m);
   await publish('db-connections 20', 0);
   assert.equal(await member.run(connections), '20');
@@ -168,14 +168,20 @@ async function tryBackup(pair) {
   assert.equal(await member.run('ls /var/lib/nightly-backup'), 'succeeded');
   const recipe = readRecipe('backup.yaml');
   for (const [right, wrong] of Object.entries({ '--keep-daily': '--keep-dialy', ' /srv\n': ' /svr\n' })) {
-    await assert.rejects(assign(pair, 'backup', recipe.replace(right, wrong), patiently), /undid app-backup/);
+    await assert.rejects(
+      assign(pair, 'backup', recipe.replace(right, wrong), patiently),
+      /failed on clinic-3, and was undone/,
+    );
     await leader.shows('seedling-ctl apps fleet backup', new RegExp(wrong.trim()));
   }
   await assign(pair, 'backup', recipe, patiently);
   await member.shows('ls /var/lib/nightly-backup', /succeeded/, 300_000);
   say('a backup with a misspelt flag or path is undone');
 
-  assert.match(await publish('backup-password "not-the-0ne-Of-the-repository"', 4), /undid backup-password/);
+  assert.match(
+    await publish('backup-password "not-the-0ne-Of-the-repository"', 4),
+    /failed on clinic-3, and was undone/,
+  );
   assert.equal(await member.run('/usr/local/sbin/backup-restic dump latest /srv/notes'), 'precious');
   await publish('backup-password --file password.txt', 0);
   await publish('backup-time 03:15', 0);

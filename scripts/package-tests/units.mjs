@@ -107,7 +107,7 @@ async function tryWrittenUnit(pair) {
   say('a changed unit file is in force');
 
   const wrong = assign(pair, 'worker', JSON.stringify(worker('/bin/shh')), '--wait');
-  await assert.rejects(wrong, /clinic-3 undid app-worker/);
+  await assert.rejects(wrong, /failed on clinic-3, and was undone/);
   await member.shows(variables, /^MODE=two$/m, 10_000);
   await member.reboot();
   await member.shows(variables, /^MODE=two$/m, 10_000);
@@ -177,7 +177,7 @@ async function tryRenamedUnit(pair) {
   await rename('first', 'true');
   await rename('second', 'true');
   assert.equal(await pair.member.run('echo /run/workload-*'), '/run/workload-second');
-  await assert.rejects(rename('third', 'false'), /clinic-3 undid app-shop/);
+  await assert.rejects(rename('third', 'false'), /failed on clinic-3, and was undone/);
   await pair.member.shows('echo /run/workload-*', /^\/run\/workload-second$/m, 10_000);
   await rename('second', 'true');
   say('a unit that a definition drops or an undo deletes ends its workload first');

@@ -104,7 +104,10 @@ async function tryUpdates(pair) {
 
   await release(leader, 'Debian-Security', 4, 'tool');
   await member.run('apt-mark hold tool');
-  await assert.rejects(leader.run(`seedling-ctl set update-round second ${patiently}`), /undid update-round/);
+  await assert.rejects(
+    leader.run(`seedling-ctl set update-round second ${patiently}`),
+    /failed on clinic-3, and was undone/,
+  );
   await leader.shows('seedling-ctl apps fleet security-updates', /left out: tool/);
   await member.run('apt-mark unhold tool');
   await leader.run(`seedling-ctl retry security-updates ${patiently}`);
@@ -113,7 +116,10 @@ async function tryUpdates(pair) {
 
   await release(leader, 'Debian-Security', 5, 'tool');
   member.write('/etc/apt/sources.list.d/gone.list', `deb http://${leader.address}/gone stable main\n`);
-  await assert.rejects(leader.run(`seedling-ctl set update-round gone ${patiently}`), /undid update-round/);
+  await assert.rejects(
+    leader.run(`seedling-ctl set update-round gone ${patiently}`),
+    /failed on clinic-3, and was undone/,
+  );
   await leader.shows('seedling-ctl apps fleet security-updates', /sources of apt failed: http:.*gone/);
   assert.equal(await versions(), 'game=1 kernel=1 tool=5');
   await member.run('rm /etc/apt/sources.list.d/gone.list');

@@ -10,23 +10,20 @@ type Failures = NonNullable<TrialAnswer['failures']>;
 
 /** The node's sentence about the trial, its members, and the operator's next step. */
 export function showTrial(output: Output, trial: TrialAnswer): void {
-  const { state, text, next, note, outputs = [] } = trial;
-  // A terminal gets each failure as a block, in place of the reason in the sentence.
-  const { terminal } = output.style;
-  const failures = terminal ? (trial.failures ?? []) : [];
+  const { state, text, next, note, outputs = [], failures = [] } = trial;
+  // Each failure is a block, in place of the reason in the sentence.
   const headline = failures.length === 0 ? text : `The trial was aborted.${note ? ` ${note}` : ''}`;
   output.line(output.style[emphasisOf(state)](safe(headline, sentenceCharactersMax)));
   if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
   for (const failure of failures) showFailure(output, failure);
-  const further = terminal ? furtherOutputs(outputs, failures) : outputs;
-  const unshown = output.defersFailures && trial.failures ? [] : further;
+  const unshown = output.defersFailures && trial.failures ? [] : furtherOutputs(outputs, failures);
   for (const { label, app, output: printed } of unshown) {
     output.line(`  ${safe(app)} on ${safe(label)}:`);
-    const lines = terminal ? withoutRepeats(printed.trim(), '') : printed.trim();
+    const lines = withoutRepeats(printed.trim(), '');
     for (const line of terminalText(lines).split('\n')) output.line(`    | ${line}`);
   }
   showWaves(output, trial);
-  showMembers(output, trial, failures, terminal && ['aborted', 'paused'].includes(state) ? headline : '');
+  showMembers(output, trial, failures, ['aborted', 'paused'].includes(state) ? headline : '');
 }
 
 function emphasisOf(state: string): 'bad' | 'good' | 'strong' {

@@ -61,7 +61,7 @@ export async function awaitTrial(
       if (trial?.id !== id)
         return unfinished(`trial ${id} is no longer the newest: \`history\` shows how it ended`);
       seen = { trial, status: trial };
-      if (hasEnded(trial)) return { ...seen, failure: failureOf(trial, context.output) };
+      if (hasEnded(trial)) return { ...seen, failure: failureOf(trial, context) };
       const windows = windowWaits(
         trial.members.filter(({ state }) => state !== 'confirmed' && state !== 'no-evidence'),
       );
@@ -115,10 +115,13 @@ async function askEarlier({ request }: CommandContext, id: number): Promise<Tria
   return (await request('/grove/trial', { id })).trial;
 }
 
-function failureOf({ id, state, reason, text, members }: TrialAnswer, output: Output): CtlError | null {
+function failureOf(
+  { id, state, reason, text, members }: TrialAnswer,
+  { io, output }: CommandContext,
+): CtlError | null {
   if (state !== 'aborted' && state !== 'paused') return null;
-  // A terminal has just shown the reason, in the sentence about the trial.
-  const why = output.style.terminal && !output.json ? '' : `: ${safe(reason ?? text, sentenceCharactersMax)}`;
+  // Standard output has just shown the reason. A script may drop that stream, so its log needs the reason here.
+  const why = io.stdout.isTTY && !output.json ? '' : `: ${safe(reason ?? text, sentenceCharactersMax)}`;
   const message = `trial ${id} ${state === 'aborted' ? 'was aborted' : 'is paused'}${why}`;
   const blamed = members.filter((member) => !['confirmed', 'waiting'].includes(member.state));
   const details = { trial: id, reason, members: blamed.map(({ label }) => label) };

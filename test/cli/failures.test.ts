@@ -43,7 +43,7 @@ beforeEach(async () => {
 afterEach(() => node.stop());
 
 // g[verify report.shared-failures] i[verify ctl.failures]
-it('members with one cause share an entry, and a pipe keeps a sentence for each', async () => {
+it('members with one cause share an entry, also in a pipe', async () => {
   await install(node.own);
   shops[2].hooks.manner = ({ environment: { OPERATION } }) => ({ exitCode: OPERATION === 'confirm' ? 9 : 0 });
   await run('set release bad');
@@ -61,10 +61,8 @@ it('members with one cause share an entry, and a pipe keeps a sentence for each'
       'menu failed on shop-3, and so did its undo\n  cause  the command of confirm exited with 9\n',
     );
     expect(text.match(/exited with/g), text).toHaveLength(2);
+    expect(await run(command, false)).toContain('menu failed on office and 2 more, and was undone\n');
   }
-  expect((await run('rollout', false)).match(/^\S+ undid release: the health check failed/gm)).toHaveLength(
-    3,
-  );
   expect(rollout(shops[0]).brief?.failures).toMatchObject([
     { cause: 'the command of confirm exited with 7', is_own: true },
   ]);
@@ -85,23 +83,23 @@ it('the failure of a trial outlasts its abort, and the history has one entry for
     ...['version 10', '"summer"', '2 → bad', 'was aborted'],
     ...['version 8', '"spring"', '1 → 2', 'was promoted'],
   ]);
-  for (const text of [await run('history --limit 5', false), await run('history --limit 5 --steps')])
-    expect(text.match(/^version/gm)).toHaveLength(5);
+  expect(await run('history --limit 5', false)).toBe(await run('history --limit 5'));
+  expect((await run('history --limit 5 --steps')).match(/^version/gm)).toHaveLength(5);
 });
 
 // i[verify ctl.failures]
-it("a terminal shows a program's repeated error once, and a pipe keeps the output", async () => {
+it("a program's repeated error is shown once", async () => {
   await install(shops[0], { tell_leader: true });
   shops[0].hooks.manner = ({ environment: { OPERATION, PARAM_VALUE } }) =>
     OPERATION === 'confirm' && PARAM_VALUE === 'bad' ? { exitCode: 1, output: 'no table\n'.repeat(3) } : {};
   await run('set release bad --try-on shop-1 --bake 1s');
   expect((await run('trial --wait')).match(/no table/g)).toHaveLength(1);
   expect((await run('trial')).match(/no table/g)).toHaveLength(1);
-  expect((await run('trial', false)).match(/no table/g)).toHaveLength(3);
+  expect((await run('trial', false)).match(/no table/g)).toHaveLength(1);
 });
 
 // i[verify ctl.failures]
-it('a terminal shows the reason of a paused trial once', async () => {
+it('the reason of a paused trial is shown once', async () => {
   await shops[0].crash();
   await run('set release 2 --try-on shop-1 --bake 1s --accept untried');
   node.grove.advance(3_600_000);

@@ -94,12 +94,12 @@ it('on a terminal, status and set end with their result', async () => {
 });
 
 // i[verify ctl.advice]
-it('on a terminal, status prints one of many problems that the same command fixes', async () => {
+it('status prints one of many problems that the same command fixes', async () => {
   await publishRecipes();
   const { written } = await watch('status');
   expect(written.match(/problem: app-/g)).toHaveLength(1);
   expect(written).toContain('and 9 more');
-  expect((await run('status')).stderr.match(/problem: app-/g)).toHaveLength(10);
+  expect((await run('status')).stderr.match(/problem: app-/g)).toHaveLength(1);
 });
 
 // i[verify ctl.advice]
@@ -112,7 +112,7 @@ it('on a terminal, status prints each failure that needs its own command', async
 });
 
 // i[verify ctl.tables]
-it('on a terminal, members that went off minutes apart share a sentence, without one from an hour before', async () => {
+it('members that went off minutes apart share a sentence, without one from an hour before', async () => {
   node.grove.advance(3_600_000);
   for (const number of [1, 2, 3, 4, 5]) {
     const member = await node.addMember(`clinic-${number}`);
@@ -125,7 +125,7 @@ it('on a terminal, members that went off minutes apart share a sentence, without
     expect.stringMatching(/^5 members \(.*\), such as .*: off/),
     'Mobile van: off since',
   ]);
-  expect((await run('status')).stdout.match(/off since/g)).toHaveLength(6);
+  expect((await run('status')).stdout.match(/off since/g)).toHaveLength(2);
 });
 
 // i[verify ctl.result-last]
@@ -561,10 +561,11 @@ it('each failure of a member has its own cause, and a wait names that of its cha
   expect(exitCode).toBe(4);
   expect(stdout).toMatch(
     new RegExp(
-      `Westport undid port.*\n.*undo ${older + 1}\`.*greeting has a cause of its own, likely version ${older} `,
+      `port failed on Westport.*undo ${older + 1}\ngreeting failed on Westport.*undo ${older}\n`,
+      's',
     ),
   );
-  expect(stdout + stderr).not.toMatch(new RegExp(`undid greeting|undo ${older}\``));
+  expect(stderr).not.toContain('undid greeting');
   const causes = [
     { app: 'port', cause_seq: older + 1 },
     { app: 'greeting', cause_seq: older },
@@ -575,6 +576,6 @@ it('each failure of a member has its own cause, and a wait names that of its cha
     apps: causes.toReversed(),
   });
   expect((await setBad('greeting')).stdout).toMatch(
-    new RegExp(`Westport undid greeting.*\n.*undo ${older}\``),
+    new RegExp(`greeting failed on Westport.*undo ${older}\nport failed on Westport`, 's'),
   );
 });

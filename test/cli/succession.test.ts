@@ -62,13 +62,13 @@ describe('taking over', () => {
   });
 
   // i[verify ctl.take-over]
-  it.each([true, false])('a recovery abridges long values only on a terminal (%s)', async (terminal) => {
+  it.each([true, false])('a recovery abridges long values (on a terminal: %s)', async (terminal) => {
     const key = join(node.directory, 'grove.key');
     await run('grove', 'recovery-key', 'create', key);
     await run('set', 'certificate', 'first line\nsecond line\n');
     const { stdout } = await onTerminal({ terminal }, 'take-over', '--yes', '--recovery-key', key);
     const shown = ['(2 lines', 'payload --seq VERSION', 'second line'].map((text) => stdout.includes(text));
-    expect(shown).toEqual([terminal, terminal, !terminal]);
+    expect(shown).toEqual([true, true, false]);
     const [, seq = ''] = /from version (\d+)\n/.exec(stdout) ?? [];
     expect((await run('grove', 'payload', '--seq', seq)).stdout).toContain('second line');
   });

@@ -190,20 +190,6 @@ describe('on 80 columns', () => {
 });
 
 describe('in a pipe', () => {
-  const rowsOf = async (line: string) =>
-    (await piped(line)).stdout
-      .trimEnd()
-      .split('\n')
-      .map((row) => row.split(/ {2,}/));
-
-  // i[verify ctl.tables]
-  it('members that stand alike have a row each', async () => {
-    const rows = await rowsOf('rollout');
-    for (const label of labels)
-      expect(rows).toContainEqual([label, '-', '-', expect.stringContaining('has not joined')]);
-    expect((await piped('status')).stdout).not.toContain('14 members (');
-  });
-
   // i[verify ctl.columns]
   it.each(['params', 'status', 'get no-such-param-with-a-name-that-is-long-enough-to-be-broken'])(
     '%s breaks no line',
@@ -274,7 +260,7 @@ it.each([
 // i[verify ctl.short-advice]
 it.each([
   ['status', '`seedling-ctl recovery-key create FILE`'],
-  ['rollout', '`seedling-ctl invite clinic-'],
+  ['rollout', '`seedling-ctl invite district-hospital-'],
   ['token withdraw 0123456789ab', '`token list`'],
 ])('the advice of %s has short commands and labels, also in a pipe', async (line, advice) => {
   expect((await piped(line)).text).toContain(advice);
@@ -289,6 +275,8 @@ it.each([
   'grove status',
   'apps list',
   'apps fleet',
+  'rollout',
+  'history',
   'set motd hi --dry-run',
 ])('%s says the same in a pipe and on a terminal', async (line) => {
   const words = (text: string) => text.split(/\s+/).filter(Boolean).toSorted();

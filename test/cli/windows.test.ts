@@ -137,7 +137,7 @@ it('the leader says that the cure of an unhealthy app waits, and only the advice
   await run('set motto 2');
   for (const words of ['set motto 2 --timeout 0', 'rollout', 'apps fleet till'])
     expect((await run(words)).said).toMatch(
-      /unhealthy.*till waits for its window.*restart till --on annex.*hurry.*retry till --on annex` \(this skips its window/s,
+      /unhealthy.*restart till --on annex.*hurry the change that waits.*retry till --on annex` \(this skips its window/s,
     );
   await run('restart till --on annex');
   expect(annex.hooks.runs.at(-1)?.environment.PARAM_VALUE).toBe('1');

@@ -499,7 +499,7 @@ it('refuses to apply a definition, but applies params that are named like its fi
 });
 
 // i[verify deploy.counted]
-it('shortens the hashes of a deploy only on a terminal', async () => {
+it('shortens the hashes of a deploy, also in a pipe', async () => {
   write('shop.yaml', `${definition}restart: {unit: shop}\n`);
   await deploy();
   write('shop/page', 'two');
@@ -508,7 +508,7 @@ it('shortens the hashes of a deploy only on a terminal', async () => {
   expect(stdout).toContain('each member applies this and restarts shop');
   write('shop/page', 'three');
   expect((await atTerminal('sites', { terminal: false })).stdout).toMatch(
-    /grove-source:\w{64}:.*\nsigner: \S{50}\n/s,
+    /grove-source:\w{12}…\n.* by SHA256:.{12}…\n/s,
   );
 });
 

@@ -19,12 +19,12 @@ it('a revert to the beginning of a promoted trial names the promotion before any
 });
 
 // i[verify ctl.history-sizes]
-it('the history shows a long value by its size on a terminal, and its lines in a pipe or for one param', async () => {
+it('the history shows a long value by its size, and its lines for one param', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   await leader.run('set', 'banner', 'kia ora\n'.repeat(30));
   const shown = async (...words: string[]) =>
     (await ctl(['--data-dir', leader.dataDir, 'history', ...words], { terminal: true })).stdout;
   expect(await shown()).toContain('+ banner = (30 lines, 240 bytes)\n');
   expect(await shown('banner')).toContain('kia ora');
-  expect(await leader.run('history')).toContain('kia ora');
+  expect(await leader.run('history')).not.toContain('kia ora');
 });

@@ -38,7 +38,7 @@ function roomText(room: { bytes_left: number; bytes_max: number; members_left: n
 export function showProblems(output: Output, status: GroveStatusAnswer): void {
   const { problems } = status;
   for (const problem of problems) {
-    const alike = output.style.terminal === undefined ? [] : withSameFix(problem, problems);
+    const alike = withSameFix(problem, problems);
     const isGrouped = alike.length >= groupedMin;
     if (isGrouped && problem !== alike[0]) continue;
     output.note(`${output.style.bad('problem:')} ${safe(problem.message, 2_000)}`);

@@ -68,7 +68,7 @@ async function status(context: CommandContext): Promise<void> {
   );
   showProblems(output, {
     ...node.grove,
-    problems: untoldProblems(node.grove.problems, output.style.terminal && rollout.brief?.failures),
+    problems: untoldProblems(node.grove.problems, rollout.brief?.failures),
   });
   output.line();
   showSentences(output, rollout, 'last');

@@ -29,7 +29,7 @@ export async function explainFailures(
   app?: string,
 ): Promise<void> {
   const { io, output } = context;
-  const isTerminal = output.style.terminal !== undefined;
+  const isTerminal = io.stdout.isTTY === true;
   // Scripts read a piped standard output, so there the failures go to standard error.
   const shown = isTerminal ? output : { ...output, line: (text = '') => output.note(text) };
   const failures = [...(trial?.failures ?? []), ...(rollout?.brief?.failures ?? [])];
@@ -43,7 +43,7 @@ export async function explainFailures(
   if (main === undefined) return;
   const { failure, member } = main;
   // The cause of a refusal says all, because no program has run.
-  const isAllSaid = isTerminal && meaningOf(failure).isRefusal;
+  const isAllSaid = meaningOf(failure).isRefusal;
   const told = isAllSaid ? '' : await toldOutput(context, failure, member.fingerprint, trial);
   const mayAsk = !isAllSaid && (app !== undefined || failure.actions?.[0]?.command === 'diagnose');
   // A diagnosis must not end up in the log of a job, which more people can read.
@@ -94,7 +94,7 @@ async function toldOutput(
     const told = outputs.find((one) => one.app === app)?.output?.trim() ?? '';
     if (told.endsWith(cause)) return '';
     const excerpt = errorExcerpt(terminalText(told), reasonBytesMax, reasonLinesMax);
-    return output.style.terminal ? withoutRepeats(excerpt, cause) : excerpt;
+    return withoutRepeats(excerpt, cause);
   } catch (error) {
     if (!(error instanceof OperatorError || error instanceof CtlError)) throw error;
     showNotes(output, [`no output of ${app}: ${error.message}`]);
