@@ -1,5 +1,5 @@
 /** What `--wait` says of the members that are still fetching files. */
-import { type FetchProgress, fetchText } from '../protocol/index.ts';
+import { type FetchProgress, fetchText, fewOf } from '../protocol/index.ts';
 import { safe } from './output.ts';
 
 interface Member {
@@ -15,10 +15,9 @@ export function stillFetching(members: readonly Member[]) {
   const fetching = members
     .flatMap(({ label, fetch }) => (fetch ? [{ label, ...fetch }] : []))
     .sort((left, right) => left.tenths - right.tenths);
-  const named = fetching.slice(0, namedMax).map((one) => `${safe(one.label)} (${fetchText(one)})`);
-  const more = fetching.length > namedMax ? ` and ${fetching.length - namedMax} more` : '';
+  const named = fetching.map((one) => `${safe(one.label)} (${fetchText(one)})`);
   return {
-    sentence: fetching.length === 0 ? '' : ` Still fetching files: ${named.join(', ')}${more}.`,
+    sentence: fetching.length === 0 ? '' : ` Still fetching files: ${fewOf(named, namedMax)}.`,
     details: { ...(fetching.length > 0 && { fetching }) },
   };
 }

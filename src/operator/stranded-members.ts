@@ -4,6 +4,7 @@
  * Where the evidence is missing, the member counts as stranded, because a needless refusal is cheaper than a journey.
  */
 import {
+  fewOf,
   guarded,
   isListed,
   isPrivateAddress,
@@ -80,9 +81,8 @@ export function refuseStrandingAll(
 
 function lastHubGuard(hub: Named, stranded: readonly Named[]): Refused | null {
   if (stranded.length === 0) return null;
-  const names = stranded.slice(0, namedMax).map(({ label }) => printable(label, 64));
-  const more = stranded.length > names.length ? ` and ${stranded.length - names.length} more` : '';
-  const facts = { hub: printable(hub.label, 64), labels: names.join(', ') + more };
+  const names = stranded.map(({ label }) => printable(label, 64));
+  const facts = { hub: printable(hub.label, 64), labels: fewOf(names, namedMax) };
   return guarded('last-hub', facts, { stranded: stranded.map(({ fingerprint }) => fingerprint) });
 }
 

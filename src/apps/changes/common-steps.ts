@@ -1,6 +1,7 @@
 /** The steps that a change and an undo both take. */
 
 import type { ChangeFailure, ChangeRequest, JournalEntry } from '../../ports/index.ts';
+import { fewOf } from '../../protocol/index.ts';
 import {
   type AppValues,
   type HookNews,
@@ -124,8 +125,6 @@ export function* serviceStart(run: TaskRun): Steps<string | undefined> {
 export function* nameLeft(run: TaskRun): Steps<null> {
   const { left } = yield* droppedFiles(run);
   if (run.definition.signed !== undefined) run.leftFiles = left;
-  const more = left.length > remarkedFilesMax ? ` and ${left.length - remarkedFilesMax} more` : '';
-  if (left.length > 0)
-    run.remarks.push(`dropped, and still there: ${left.slice(0, remarkedFilesMax).join(', ')}${more}`);
+  if (left.length > 0) run.remarks.push(`dropped, and still there: ${fewOf(left, remarkedFilesMax)}`);
   return null;
 }

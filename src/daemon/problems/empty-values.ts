@@ -3,6 +3,7 @@ import type { Advice } from '../../operator/index.ts';
 import {
   allValues,
   detailsOf,
+  fewOf,
   isSealed,
   likenessIn,
   listsName,
@@ -51,8 +52,7 @@ export function requiredOnMembers(
     }
   }
   return [...labelsByName].slice(0, paramsMax).map(([name, labels]) => {
-    const more = labels.length > labelsMax ? ` and ${labels.length - labelsMax} more` : '';
-    return problemOf('param-empty', name, `an app on ${labels.slice(0, labelsMax).join(', ')}${more}`);
+    return problemOf('param-empty', name, `an app on ${fewOf(labels, labelsMax)}`);
   });
 }
 

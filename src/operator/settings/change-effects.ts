@@ -4,6 +4,7 @@ import { followedBy } from '../../apps/index.ts';
 import {
   allValues,
   changedNames,
+  fewOf,
   groupsOf,
   isSealed,
   likenessIn,
@@ -109,6 +110,5 @@ function shown(value: Value | undefined): string {
 }
 
 export function someOf(texts: readonly string[]): string {
-  const more = texts.length > namedMax ? ` and ${texts.length - namedMax} more` : '';
-  return `${texts.slice(0, namedMax).join(', ')}${more}`;
+  return fewOf(texts, namedMax);
 }

@@ -1,6 +1,6 @@
 /** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
 
-import { guarded, underDisplaced, underTrial } from '../../protocol/index.ts';
+import { fewOf, guarded, underDisplaced, underTrial } from '../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, Trial, TrialChange, Widening } from '../../protocol/types.ts';
 import { type Caller, namingTheLeader } from '../change.ts';
 import type { WidenRequest } from '../contract/params.ts';
@@ -136,9 +136,8 @@ const namedMax = 5;
 export function trialNotes({ trial }: Payload): readonly string[] {
   if (trial === undefined) return [];
   const names = [...new Set([...trial.set, ...trial.unset].map(({ name }) => name))].sort();
-  const more = names.length > namedMax ? ` and ${names.length - namedMax} more` : '';
   const promotion = trial.promotes ? ', and is promoted by itself when it passes' : '';
   return [
-    `The trial of ${names.slice(0, namedMax).join(', ')}${more} goes on${promotion}. Its members keep the tried values until \`trial abort\`.`,
+    `The trial of ${fewOf(names, namedMax)} goes on${promotion}. Its members keep the tried values until \`trial abort\`.`,
   ];
 }

@@ -4,6 +4,7 @@
  * publish.
  */
 
+import { fewOf } from '../encoding/few-of.ts';
 import { printable } from '../encoding/printable.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { levelFields, unknownLevels } from '../levels/level-fields.ts';
@@ -72,8 +73,7 @@ export function unknownParts(payload: JsonObject): readonly string[] {
 
 /** The parts as the end of a sentence, at most five of them by name. */
 export function describeUnknownParts(parts: readonly string[]): string {
-  const named = parts.slice(0, namedMax).join(', ');
-  return parts.length > namedMax ? `${named} and ${parts.length - namedMax} more` : named;
+  return fewOf(parts, namedMax);
 }
 
 /** A patched payload shares its unchanged lists with the previous one, so a new value costs no walk over all members. */
