@@ -114,14 +114,8 @@ export function initialLinksContext(input: LinksInput): LinksContext {
 }
 
 /** Sends the event to every link except the given ones. */
-export function toLinks(
-  context: LinkFacts,
-  event: LinksToPeer,
-  except: readonly string[] = [],
-): LinkEffect[] {
-  return Object.keys(context.links)
-    .filter((linkId) => !except.includes(linkId))
-    .map((linkId) => ({ do: 'peer', linkId, event }));
+export function toLinks(context: LinkFacts, event: LinksToPeer): LinkEffect[] {
+  return Object.keys(context.links).map((linkId) => ({ do: 'peer', linkId, event }));
 }
 
 /** The nodes that are let in during a join, in ascending order. */

@@ -3,8 +3,6 @@
 export { addAppSigners } from './add-signers.ts';
 export {
   type Answer,
-  type Call,
-  type Hear,
   type Perform,
   performOn,
   portOf,
@@ -13,7 +11,6 @@ export {
 export { Helper, helperDirectoryDefault } from './helper.ts';
 export { createHelperClient, type HelperClient, helperAnswers } from './helper-client.ts';
 export {
-  type AppSource,
   type Installation,
   installApp,
   installProblem,

@@ -4,7 +4,7 @@ export { checkDoor } from './door.ts';
 export { watchTimers } from './feed/armed-timers.ts';
 export type { FeedHub } from './feed/feed-hub.ts';
 export { OperatorFeeds } from './feed/operator-feeds.ts';
-export type { InspectedNode, InspectorLog, NodeNumbers } from './inspected-node.ts';
+export type { InspectedNode, InspectorLog } from './inspected-node.ts';
 export { InspectorError } from './inspector-error.ts';
 export { measureControl } from './measured-control.ts';
 export { PublishTimes } from './publish-times.ts';
@@ -15,6 +15,5 @@ export {
   serveInspector,
   serveMetrics,
   serveTrace,
-  type TraceOptions,
 } from './server.ts';
 export { tokenFileName } from './token.ts';

@@ -158,7 +158,7 @@ function exposedInStatus(
   isAbout: (fingerprint: string) => boolean,
 ): readonly SecretAdvice[] {
   const status = control.status();
-  return (status.is_member ? (status.advice ?? []) : [])
+  return (status.is_member ? status.advice : [])
     .filter(({ code, fingerprint }) => code === 'secrets-exposed' && isAbout(fingerprint ?? ''))
     .map(({ code, message }) => ({ code, message, commands: [] }));
 }

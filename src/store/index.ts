@@ -8,7 +8,7 @@ export { deleteDamagedCopies } from './healing/damaged-files.ts';
 export { heal } from './healing/heal.ts';
 export { HealingStore } from './healing/healing-store.ts';
 export { spareLogName } from './healing/log-file.ts';
-export { hasLocalState, isHealable, type NodeRecord, recordOf } from './healing/node-record.ts';
+export { isHealable, type NodeRecord, recordOf } from './healing/node-record.ts';
 export {
   type MachineRecord,
   readRecord,
@@ -19,11 +19,9 @@ export {
 export { withoutTable } from './healing/salvage.ts';
 export { deleteStaleLogs, refuseStaleLog } from './healing/stale-log.ts';
 export { flushDelayMs } from './limits.ts';
-export { type DirectoryLock, lockDirectory } from './lock.ts';
-export type { StoreLog } from './log.ts';
+export { lockDirectory } from './lock.ts';
 export type { FlushFile } from './log-flush.ts';
 export { shippedMigrations } from './migrate.ts';
 export { type NodeStore, type OpenStoreOptions, openStore } from './open-store.ts';
-export type { OperatorKey, OperatorKeyStore } from './operator-keys.ts';
 export { keepWhatRan, markAppsRestored } from './restored-apps.ts';
 export { StoreError } from './store-error.ts';

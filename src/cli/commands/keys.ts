@@ -95,7 +95,7 @@ async function authorise(
 // i[impl hosts.variables]
 /** The line is pasted into a shell, so the node's address is parsed first. */
 async function accessLine({ options, request, client }: CommandContext): Promise<string> {
-  const known = options.host ?? (await request('/server/status')).addresses?.[0];
+  const known = options.host ?? (await request('/server/status')).addresses[0];
   const address = normalisePeerAddress(known ?? '') ?? 'ADDRESS:PORT';
   return `export SEEDLING_HOST=${address} SEEDLING_FINGERPRINT=${(await client()).fingerprint}`;
 }

@@ -64,7 +64,7 @@ export async function renameGroup(
 function refuseExposed({ control }: Caller, places: readonly string[]) {
   const status = control.status();
   const advice = status.is_member
-    ? status.advice?.find(({ secrets = [] }) => secrets.some((place) => places.includes(place)))
+    ? status.advice.find(({ secrets = [] }) => secrets.some((place) => places.includes(place)))
     : undefined;
   return advice === undefined ? null : guarded('exposed-secret', { advice: advice.message });
 }

@@ -39,10 +39,6 @@ export function addressOf(view: View, { path = [], options = {} }: Place = {}): 
   return `#/${[view, ...path.map(encodeURIComponent)].join('/')}${search}`;
 }
 
-export function go(view: View, place: Place = {}): void {
-  location.hash = addressOf(view, place);
-}
-
 /** Changes options of the present view without an entry in the browser's history. */
 export function setOptions(changed: Options): void {
   const { view, path, options } = route.peek();
