@@ -90,7 +90,7 @@ it('the wait for a restart that fails ends at once, with the reason', async () =
   site.hooks.manner = () => ({ exitCode: 7 });
   expect(await restartAndWait('--on nelson')).toMatchObject({
     ...notRestarted,
-    stdout: expect.stringMatching(/nelson.*shop.* 7/),
+    stdout: expect.stringMatching(/shop failed on nelson\n.* 7/),
   });
 });
 
