@@ -1,19 +1,33 @@
 /**
  * Notices that a leader's database is a copy, which may lack versions that the members have.
  *
- * Each start makes the empty file `copy-mark` anew, and notes its time of birth in the database. No program can copy that time. So a
- * database that notes another time has been copied, either into a new directory or over the files of a later start. A `mv` within the
- * file system or a `chown` changes nothing. A snapshot of the whole disk goes unnoticed.
+ * Each start, and a leader's stop, makes the empty file `copy-mark` anew, and notes its time of birth in the database. No program can
+ * copy that time. So a database that notes another time has been copied, either into a new directory or over later files. A `mv` within
+ * the file system or a `chown` changes nothing. A snapshot of the whole disk goes unnoticed.
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
 import type { GroveStore } from '../ports/index.ts';
-import { createdMs } from '../protocol/index.ts';
+import { createdMs, errorText } from '../protocol/index.ts';
+import type { NodeLog } from './log.ts';
+import type { OpenParts } from './open-parts.ts';
 
 // g[impl leader.copied]
-/** Throws the errors of the file system and the store. */
-export function noteCopy(dataDir: string, store: GroveStore): void {
+export function watchForCopies(dataDir: string, store: GroveStore, log: NodeLog, opened: OpenParts): void {
+  const renew = (isStart: boolean) => {
+    try {
+      if (isStart || store.membership()?.role === 'leader') noteCopy(dataDir, store);
+    } catch (error) {
+      // A node also starts and stops on a full or read-only disk.
+      log.info({ detail: errorText(error) }, 'the file copy-mark could not be renewed');
+    }
+  };
+  renew(true);
+  opened.add({ close: () => renew(false) });
+}
+
+function noteCopy(dataDir: string, store: GroveStore): void {
   const path = join(dataDir, 'copy-mark');
   const [{ copyMark }, held] = [store.notes(), store.inForce()];
   if (held !== null && store.membership()?.role === 'leader') {

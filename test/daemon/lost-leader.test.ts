@@ -158,6 +158,19 @@ describe('a leader whose directory', () => {
     expect(await guardsOf(await restarted(office))).toEqual([]);
   });
 
+  it('was copied while it ran, and then back over its own files, meets the guard', async () => {
+    const [office, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
+    const copy = join(temporaryDirectory(), 'copy');
+    await site.close();
+    execFileSync('cp', ['-a', office.dataDir, copy]);
+    await office.run('set', 'door', 'shut');
+    await office.close();
+    execFileSync('cp', ['-a', `${copy}/.`, office.dataDir]);
+    expect(await guardsOf(await restarted(office))).toMatchObject([
+      { code: 'holding', message: expect.stringContaining('a copy') },
+    ]);
+  });
+
   it('only got its modes again meets no guard, and neither does the copy of an only member', async () => {
     const [office, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
     const [alone] = (await groveOf()) as [OperatedNode];
