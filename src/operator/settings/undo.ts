@@ -33,6 +33,7 @@ import { Names } from './names.ts';
 import { publishChange } from './publish.ts';
 import { renameGroup } from './rename-group.ts';
 import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
+import { refuseSplitPair } from './revert-warnings.ts';
 import { refuseFailedReleases } from './rollback.ts';
 import type { Published, Undone } from './types.ts';
 
@@ -211,7 +212,8 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
     differencesOf(control, versionsOf(before, after)).map(({ place }) => keyNow(place)),
   );
   const changedAgain = new Set(differencesOf(control, since).map(({ place }) => placeKey(place)));
-  const open = differencesOf(control, whole).filter(({ place }) => changed.has(placeKey(place)));
+  const all = differencesOf(control, whole);
+  const open = all.filter(({ place }) => changed.has(placeKey(place)));
   const taken = open.filter(({ place }) => !changedAgain.has(placeKey(place)));
   const left = [
     ...byPlace([
@@ -241,7 +243,11 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
       'requirements_invalid',
       `${later}: undo the later version first, or run \`seedling-ctl revert ${before.seq} NAME\``,
     );
-  const objections = await refuseFailedReleases(control, held, values.set, options);
+  const staying = all.filter((difference) => !taken.includes(difference));
+  const objections = [
+    ...(await refuseFailedReleases(control, held, values.set, options)),
+    refuseSplitPair(control, { earlier: before, held }, values.set, staying),
+  ];
   const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues, objections };
   const published = await publishWayBack(
     call,
