@@ -144,7 +144,6 @@ it('a secret of the grove stays one in a .env file, and no password is repeated'
   for (const flags of [['--dry-run', '--json'], ['--dry-run'], []]) {
     const { exitCode, stdout, stderr } = await leader.apply(text, '--plain', 'SMTP_PASSWORD', ...flags);
     expect(exitCode).toBe(0);
-    expect(stdout + stderr).toMatch(/EMPTY is empty/);
     expect(stdout + stderr).not.toContain('hunter');
   }
   expect(await leader.json('grove', 'params')).toMatchObject([

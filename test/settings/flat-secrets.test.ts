@@ -17,7 +17,7 @@ it('a flat file seals and names what looks like a password, unless --secret and 
   expect((await apply(file, '--secret', 'DOR_CODE')).exitCode).toBe(2);
   const { stdout, stderr } = await apply(file, '--secret', 'DOOR_CODE', '--plain', 'map-key');
   expect(stdout).toMatch(/pgpassword becomes a secret.*\ndoor-code becomes a secret/);
-  expect(stdout + stderr).not.toMatch(/hunter|map-key looks like/);
+  expect(stdout + stderr).not.toMatch(/hunter|warning/);
   expect(plainNames()).toEqual(['db-host', 'map-key', 'smtp-pass']);
   expect(openedBy(leader)).toEqual(['hunter2', 'hunter1']);
   expect((await apply(file)).stdout).toContain('nothing differs');
@@ -91,6 +91,8 @@ it('a certificate does not go back without its key, but other values do', async 
     for (const name of ['tls-cert', 'motd']) await leader.run('set', name, text);
   }
   await expect(leader.run('revert', '4')).rejects.toThrow('--accept split-pair');
+  await leader.run('set', 'tls-key', 'three');
+  await expect(leader.run('undo', '6')).rejects.toThrow(/revert 5 tls-cert tls-key.*split-pair/);
   await leader.run('revert', '4', 'motd');
   await leader.run('revert', '4', '--secrets');
   expect(openedBy(leader)).toEqual(['one']);
