@@ -40,14 +40,15 @@ export function resolveApp(definition: AppDefinition, member: MemberValues): Res
   );
   const params = resolved.map(({ param }) => param);
   const problems = resolved.flatMap(({ problem }) => problem ?? []);
-  // A member that lacks or refuses a value does not get as far as its templates.
+  const ofTemplates = templateProblems(definition, params);
+  // A template may fail only for the value that is lacking. Without an optional one, the member still writes its files.
   return {
     definition,
     params,
     problems: [
       ...(problems.length > 0
-        ? problems
-        : [...templateProblems(definition, params), ...addressProblems(definition, params)]),
+        ? [...problems, ...ofTemplates.filter(({ code }) => code === 'false-section')]
+        : [...ofTemplates, ...addressProblems(definition, params)]),
       ...sizeProblems(definition, params),
       ...windowProblems(definition.window, member.values),
     ],
