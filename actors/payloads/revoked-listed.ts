@@ -33,16 +33,14 @@ export function refuseWhileListed(
 ): Refused | null {
   const own = revokedListed(store.notes(), before).map(({ label }) => label);
   if (own.length > 0) return guarded('revoked-listed', { who: someOf(own) });
-  const knowing = before.members.filter(({ fp }) => {
+  const knowing = before.members.find(({ fp }) => {
     const report = fp === before.leader_fp ? undefined : reportOf(fp)?.report;
     if (!report?.problems.includes('revoked-listed')) return false;
     const isOutdated = store.formerMembers().some(({ removedAtSeq }) => removedAtSeq > report.seq);
     return !isOutdated && secretsSince(before, report.seq).length === 0;
   });
-  const [first] = knowing;
-  return first
-    ? guarded('revoked-listed', { who: `a member that \`diagnose --on ${first.label}\` names` })
-    : null;
+  if (knowing === undefined) return null;
+  return guarded('revoked-listed', { who: `a member that \`diagnose --on ${knowing.label}\` names` });
 }
 
 function secretsSince(payload: Payload, seq: number) {

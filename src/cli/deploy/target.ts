@@ -43,10 +43,5 @@ export async function findTarget(
   const params = values.filter((value) => value.on === undefined);
   const [nearest] = on === undefined ? params : valuesOf({ ...grove, params, secrets: [] }, on);
   const read = readSignedApp(nearest?.value ?? '');
-  return {
-    app,
-    on,
-    grove,
-    inForce: read.ok ? read.value : null,
-  };
+  return { app, on, grove, inForce: read.ok ? read.value : null };
 }

@@ -5,7 +5,7 @@
  * What must always hold: only harm that this change causes is a guard. A mistake that is in force already must not stop other work.
  */
 import { assignedDefinition } from '../../apps/index.ts';
-import type { Finding } from '../../apps/rules/index.ts';
+import { appSignersName, type Finding } from '../../apps/rules/index.ts';
 import {
   type Accepting,
   accepts,
@@ -144,7 +144,7 @@ function refuseUntrusted(
     const arriving = arrivingApps(before, after, member.fingerprint);
     for (const [name, value] of arriving) {
       // A list of signers in the same version may name the key.
-      if (!names.has(name) || (name !== signersParam && arriving.has(signersParam))) continue;
+      if (!names.has(name) || (name !== appSignersName && arriving.has(appSignersName))) continue;
       if (getting.get(value)?.members.push(member) === undefined)
         getting.set(value, { name, members: [member] });
     }
@@ -157,15 +157,13 @@ function refuseUntrusted(
   });
 }
 
-const signersParam = 'app-signers';
-
 /** A file that moves a member out of the group that gives it an app. An app that the file unsets or prunes is meant to end. */
 function refuseEndedApps(before: Payload, after: Payload): Objections {
   const staying = byPlace(appValues(after));
   const ended = new Map<string, string[]>();
   for (const { fp, label } of after.members)
     for (const name of assignedApps(before, fp).keys()) {
-      if (assignedApps(after, fp).has(name) || readableValues(after, fp).has(name)) continue;
+      if (readableValues(after, fp).has(name)) continue;
       const given = readableValues(before, fp).get(name);
       if (given && staying.has(placeKey(given))) ended.set(name, [...(ended.get(name) ?? []), label]);
     }
