@@ -3,14 +3,19 @@ import { assignedDefinition, listWrittenBy } from '../../apps/index.ts';
 import type { Finding } from '../../apps/rules/index.ts';
 import { appOfParam, appValues, listsKey, readSignedApp } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
+import type { CtlIo } from '../context.ts';
 
 // i[impl signers.removed]
 /** `signers`: by value, for the definitions that were read without their signatures. */
-export function removedSigners(payload: Payload, signers: ReadonlyMap<string, string>): readonly Finding[] {
+export function removedSigners(
+  payload: Payload,
+  signers: ReadonlyMap<string, string>,
+  env: CtlIo['env'],
+): readonly Finding[] {
   const apps = appValues(payload);
   const lists = apps.flatMap(({ value }) => {
     const file = assignedDefinition(value);
-    const list = file.ok ? listWrittenBy(file.definition, {}) : null;
+    const list = file.ok ? listWrittenBy(file.definition, env) : null;
     return list?.keys.length ? list : [];
   });
   // Groups may have lists of their own with one serial number.

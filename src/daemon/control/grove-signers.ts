@@ -11,6 +11,7 @@ import {
   detailsOf,
   groupedBy,
   meaningOf,
+  memoized,
   paramOfApp,
   problemOf,
   type ReportDetails,
@@ -87,7 +88,7 @@ function removedSigners(
   newest: KnownList | null,
 ): readonly Problem[] {
   const lists = groupedBy(reporting, ({ details }) => details?.signers?.digest);
-  const isUntrusted = ({ name, value, signer }: SignedValue) => {
+  const untrusted = signedValues(payload).filter(({ name, value, signer }) => {
     const isRemoved = newest?.keys?.includes(signer) === false;
     if (isRemoved || (newest && refusesSigner(shownSigners(newest.list), signer))) return true;
     // Lists without a serial number have no newest one. A member that refuses the app says so itself.
@@ -98,26 +99,18 @@ function removedSigners(
       const list = members[0]?.details?.signers;
       return list?.count && refusesSigner(shownSigners(list), signer) && members.some(runsIt);
     });
-  };
-  const untrusted = signedValues(payload).filter(isUntrusted);
+  });
   const apps = new Set(untrusted.map(({ name }) => appOfParam(name) ?? name));
   const signers = new Set(untrusted.map(({ signer }) => signer));
   return apps.size === 0 ? [] : [problemOf('signer-removed', [...apps].sort(naturalOrder), [...signers])];
 }
 
-type SignedValue = { readonly name: string; readonly value: string; readonly signer: string };
-const signed = new WeakMap<Payload, readonly SignedValue[]>();
-
-function signedValues(payload: Payload): readonly SignedValue[] {
-  const values =
-    signed.get(payload) ??
-    appValues(payload).flatMap(({ name, value }) => {
-      const read = readSignedApp(value);
-      return read.ok ? { name, value, signer: read.value.signer } : [];
-    });
-  signed.set(payload, values);
-  return values;
-}
+const signedValues = memoized((payload: Payload) =>
+  appValues(payload).flatMap(({ name, value }) => {
+    const read = readSignedApp(value);
+    return read.ok ? { name, value, signer: read.value.signer } : [];
+  }),
+);
 
 // i[impl signers.compared]
 /** A member that does not report its keys counts unless the newest list is assigned to it, because then its standing tells. */
@@ -178,22 +171,15 @@ function newestList(payload: Payload, reporting: readonly Reporting[]): KnownLis
   );
 }
 
-/** By payload, which never changes: `status` is asked far more often than a payload is published. */
-const published = new WeakMap<Payload, readonly KnownList[]>();
-
 /** The signatures are not verified here, so these lists serve only to warn. */
-function publishedLists(payload: Payload): readonly KnownList[] {
-  const lists =
-    published.get(payload) ??
-    appValues(payload).flatMap(({ name, value }): KnownList[] => {
-      const read = mayWriteList(value, process.env) ? readSignedApp(value) : null;
-      if (read?.ok !== true) return [];
-      const parsed = parseDefinitionFile(read.value.text, 'signed');
-      const list = parsed.ok ? listWrittenBy(parsed.definition, process.env) : null;
-      if (list === null || signedListProblem(list, read.value.signer) !== null) return [];
-      const keys = list.keys.map(({ fingerprint }) => fingerprint);
-      return [{ list: reportedSigners(list), source: `published as ${name}`, value, keys }];
-    });
-  published.set(payload, lists);
-  return lists;
-}
+const publishedLists = memoized((payload: Payload) =>
+  appValues(payload).flatMap(({ name, value }): KnownList[] => {
+    const read = mayWriteList(value, process.env) ? readSignedApp(value) : null;
+    if (read?.ok !== true) return [];
+    const parsed = parseDefinitionFile(read.value.text, 'signed');
+    const list = parsed.ok ? listWrittenBy(parsed.definition, process.env) : null;
+    if (list === null || signedListProblem(list, read.value.signer) !== null) return [];
+    const keys = list.keys.map(({ fingerprint }) => fingerprint);
+    return [{ list: reportedSigners(list), source: `published as ${name}`, value, keys }];
+  }),
+);
