@@ -7,7 +7,7 @@
  * What must always hold: no advice leads to a value that has failed or has run nowhere, nor to the earlier text of a secret.
  */
 
-import { type AppTrouble, appOfParam, listedApp } from '../../protocol/index.ts';
+import { type AppTrouble, appOfParam, listedApp, memoized } from '../../protocol/index.ts';
 import { blamesAny } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import {
@@ -30,12 +30,13 @@ export function revertInstead(
   cause: LikelyCause,
   troubles: readonly AppTrouble[],
   member: JudgedMember,
-  { members, effectOf, newestSeq }: History,
+  history: History,
 ): PartialRevert | undefined {
+  const { effectOf, newestSeq } = history;
   const [app] = troubles.map((trouble) => trouble.app);
   const { heard } = member.evidence;
   const rotated = effectOf(cause.seq)?.rotated() ?? [];
-  const names = cause.changed.filter(
+  let names = cause.changed.filter(
     (name) =>
       !rotated.includes(name) &&
       appOfParam(name) === null &&
@@ -47,9 +48,11 @@ export function revertInstead(
     const effect = effectOf(seq);
     if (!effect?.changedFor(member.fp, names).length) continue;
     // This member has not run the value, perhaps because it was off. Others may have.
-    const hasWorked = !effectOf(firstBad)?.replacesFailed(names) && isRunElsewhere(members, effect, seq, app);
+    const hasWorked = !effectOf(firstBad)?.replacesFailed(names) && isRunElsewhere(history, seq, names, app);
     if (hasWorked || effect.rotated().some((name) => names.includes(name))) break;
     firstBad = seq;
+    // A secret that was unset and then set anew is rotated too.
+    names = names.filter((name) => !effect.unsetSecrets().includes(name));
   }
   if (firstBad === cause.seq && rotated.length === 0) return undefined;
   const since = downFrom(newestSeq, firstBad - 1).flatMap((seq) => effectOf(seq) ?? []);
@@ -65,23 +68,22 @@ function onlyLevel(versions: readonly VersionEffect[], fingerprint: string, name
 }
 
 /** By the members of one answer, so that a thousand failing members cost one search. */
-const searched = new WeakMap<readonly JudgedMember[], Map<string, boolean>>();
+const searched = memoized((_members: readonly JudgedMember[]) => new Map<string, boolean>());
 
-/** Whether the app runs this version or a later one on a member that the version has changed. */
+/** Whether the app runs, on some member, the values of `names` that this version gave it. */
 function isRunElsewhere(
-  members: readonly JudgedMember[],
-  effect: VersionEffect,
+  { members, effectOf }: History,
   seq: number,
+  names: readonly string[],
   app: string | undefined,
 ): boolean {
-  const known = searched.get(members) ?? new Map<string, boolean>();
-  const key = `${seq} ${app}`;
-  const isRun =
-    known.get(key) ??
-    members.some(
-      ({ fp, evidence }) =>
-        (listedApp(evidence.heard?.report, app)?.seq ?? 0) >= seq && effect.changedFor(fp).length > 0,
+  const runsIt = ({ fp, evidence }: JudgedMember) =>
+    seq ===
+    downFrom(listedApp(evidence.heard?.report, app)?.seq ?? 0, seq - 1).find(
+      (one) => effectOf(one)?.changedFor(fp, names).length,
     );
-  searched.set(members, known.set(key, isRun));
+  const [known, key] = [searched(members), `${seq} ${app} ${names}`];
+  const isRun = known.get(key) ?? members.some(runsIt);
+  known.set(key, isRun);
   return isRun;
 }
