@@ -84,6 +84,13 @@ describe('the overview', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Undo', exact: true }).click();
     await strip.getByText('Version 6: 2 up to date').waitFor();
     expect(await member.ask('grove', 'params')).toMatchObject([{ value: 'later' }, { value: 'good' }]);
+
+    // g[verify report.way-back]
+    for (const value of ['bad', 'worse']) await leader.ask('set', 'release', value);
+    await strip.getByRole('button', { name: 'Revert release to version 6' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Revert', exact: true }).click();
+    await strip.getByText('Version 9: 2 up to date').waitFor();
+    expect(await member.ask('grove', 'params')).toMatchObject([{ value: 'later' }, { value: 'good' }]);
     await strip.getByRole('button', { name: 'Hide this version' }).click();
     await strip.waitFor({ state: 'detached' });
   });

@@ -165,6 +165,23 @@ it.each<[string, Partial<AppDefinition>, string]>([
   expect([runs(), served.some((file) => /one.*new/.test(file))]).toEqual(['one v1 old', false]);
 });
 
+it('carries no value that the earlier pattern refuses', async () => {
+  await release('strict', {
+    params: [paramOf('api', { pattern: 'v\\d' }), paramOf('door', { secret: true })],
+  });
+  await release('two');
+  await set({ api: 'latest', door: 'new' });
+  expect([runs(), blamed()]).toEqual(['strict v1 new', ['api']]);
+});
+
+it('carries nothing after a cancel', async () => {
+  await release('two');
+  await set({ door: 'new' }, 2_000);
+  expect(runs()).toBe('two v1 new');
+  await ask({ what: 'cancel' }, 600_000);
+  expect([runs(), served.includes('one v1 new')]).toEqual(['one v1 old', false]);
+});
+
 it('carries nothing after exit code 75', async () => {
   failsWith(/two/, 'reload', 75);
   await release('two');

@@ -1,6 +1,8 @@
 /** A leader that comes from a backup has no files of releases. Real nodes, with a real key. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import timers from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../../src/daemon/node.ts';
 import { temporaryDirectory } from '../../apps/fixture.ts';
@@ -46,6 +48,17 @@ it('a restored leader fetches the files of the previous release from a member, a
   expect(await ctl(['--data-dir', restored, 'restore', join(work, 'backup')])).toMatchObject({ exitCode: 0 });
   const leader = await start(restored);
   await vi.waitFor(() => leader.json('rollout', '--wait', '--all'), { timeout: 40_000 });
-  await leader.json('apps', 'rollback', 'shop', '--wait');
+  // The leader's first wait of 20 seconds passes at once, so the command has to ask again.
+  const pause = vi.spyOn(timers, 'setTimeout');
+  for (let look = 0; look < 200; look += 1) pause.mockResolvedValueOnce(undefined);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    pause.mockRestore();
+    syncBuiltinESMExports();
+  });
+  expect(await ctl(['--data-dir', restored, 'apps', 'rollback', 'shop', '--wait'])).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('the leader fetches the files'),
+  });
   expect(readFileSync(join(work, 'www/index'), 'utf8')).toBe('one');
 });
