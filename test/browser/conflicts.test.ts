@@ -102,6 +102,30 @@ it('finds out whether a change was published when its answer is lost', async ({
   browser.forget(/ERR_FAILED/);
 });
 
+it('does not take a colleague’s change for its own whose answer is lost', async ({
+  clinics: { leader },
+  browser,
+}) => {
+  await leader.ask('set', 'notice', 'first');
+  const page = await browser.open(leader, { view: 'params' });
+  let isLost = false;
+  await page.route('**/api/request', async (route) => {
+    const { method, params } = route.request().postDataJSON();
+    if (isLost || params?.expect_seq === undefined) return route.continue();
+    // The colleague shares the page's session, and gives the same value to one member only.
+    await route.fetch({ postData: { method, params: { ...params, on: 'clinic-2' } } });
+    isLost = true;
+    await route.abort();
+  });
+  await button(page, 'Change notice').click();
+  await page.getByLabel('Value', { exact: true }).fill('mine');
+  await button(page, 'Publish').click();
+  await page.locator('[data-param="notice"] [data-level="clinic-2"]').waitFor();
+  await page.getByRole('dialog').getByRole('button', { name: 'Publish', exact: true }).click();
+  await page.getByText('Another change came first: notice for clinic-2').waitFor();
+  browser.forget(/ERR_FAILED/);
+});
+
 // w[verify view.levels]
 it('takes no group for a member, and says when a member is in its group already', async ({
   clinics: { leader },
