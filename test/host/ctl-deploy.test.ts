@@ -29,8 +29,10 @@ async function ask(...words: string[]) {
   return JSON.parse(stdout || expect.fail(stderr));
 }
 /** The site has not joined, so the wait is cut short. */
-const deployOn = (place: string, ...more: string[]) =>
-  ask('apps', 'deploy', at('shop.yaml'), '--key', at('../key'), '--on', place, '--timeout', '0.01', ...more);
+function deployOn(place: string, ...more: string[]) {
+  const key = more.includes('--key') ? [] : ['--key', at('../key')];
+  return ask('apps', 'deploy', at('shop.yaml'), ...key, '--on', place, '--timeout', '0.01', ...more);
+}
 const deploy = (...more: string[]) => deployOn('sites', ...more);
 const atTerminal = (place: string, options: CtlOptions) =>
   ctl(
