@@ -177,6 +177,7 @@ export function controlOf(
     ...control,
     execute: timed(control.execute),
     isHeardSoon: timed(control.isHeardSoon),
+    hasOnlyDeadLinks: timed(control.hasOnlyDeadLinks),
     stillAway: timed(control.stillAway),
     ...(changes && { changes: { ...changes, retried: timed(changes.retried) } }),
     ...(control.diagnose && { diagnose: timed(control.diagnose) }),

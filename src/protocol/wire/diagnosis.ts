@@ -32,6 +32,9 @@ const challengeCharactersMax = 64;
 /** In the place of an app, this asks about the node. It has the form of an app's name, which the message requires. */
 export const nodeItself = 'grove-diagnosis-of-the-node-itself';
 
+/** In the place of an app, this asks only for the challenge, which proves that the member runs and follows this leader. */
+export const signOfLife = 'grove-sign-of-life-of-the-node';
+
 export const diagnosisSteps = ['open', 'challenge', 'run', 'answer'] as const;
 
 /** What all four messages of one exchange repeat. */
