@@ -1,6 +1,6 @@
 /** `undo`: one version taken back. `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
 
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import type { AnswerOf } from '../../operator/index.ts';
 import { appOfParam, ctlStep, isName } from '../../protocol/index.ts';
 import { showApplied } from '../apply/show-applied.ts';
@@ -13,7 +13,6 @@ import { example, type Run, withExamples } from '../help.ts';
 import { count, type Output, safe, showNotes, showWarnings, withWarnings } from '../output.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
-import { levelOption } from './params.ts';
 import { answerWarnings, finishPublish } from './rollout.ts';
 
 function addUndoCommand(parent: Command, run: Run): void {
@@ -65,8 +64,12 @@ export function addUndoCommands(grove: Command, run: Run): void {
       advisingRollback(versionName),
     )
     .argument('[param...]', 'only these params (default: all; params that came later are unset)')
-    .addOption(levelOption('only the values that are set for this member or group'))
-    .addOption(new Option('--on-all', 'only the values that are set for the whole grove').conflicts('on'))
+    .option(
+      '--on <member|group>',
+      'only the values that are set for this member or group (repeatable)',
+      (text, earlier: readonly string[] = []) => [...earlier, text],
+    )
+    .option('--on-all', 'only the values that are set for the whole grove, and those of --on')
     .option('--groups', 'put back the members of the groups too')
     .option('--secrets', 'put back the secrets too, as far as this node can open them')
     .option('--dry-run', 'show what would change and publish nothing')
@@ -95,7 +98,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
 }
 
 interface RevertOptions extends GoingBackOptions {
-  readonly on?: string;
+  readonly on?: string[];
   readonly onAll?: true;
   readonly groups?: true;
   readonly secrets?: true;

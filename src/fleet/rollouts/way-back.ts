@@ -56,15 +56,19 @@ export function revertInstead(
   }
   if (firstBad === cause.seq && rotated.length === 0) return undefined;
   const since = downFrom(newestSeq, firstBad - 1).flatMap((seq) => effectOf(seq) ?? []);
-  return { seq: firstBad - 1, names, level: onlyLevel(since, member.fp, names) };
+  const levels = onlyLevels(since, member.fp, names);
+  return { seq: firstBad - 1, names: levels?.length === 0 ? [] : names, levels };
 }
 
-/** The member's level, if these versions have also changed the params for others alone. */
-function onlyLevel(versions: readonly VersionEffect[], fingerprint: string, names: readonly string[]) {
-  const own = versions.filter((effect) => effect.changedFor(fingerprint, names).length > 0);
-  const levels = new Set(own.flatMap((effect) => effect.levelsOf(names)));
-  const hasOthers = versions.some((effect) => effect.levelsOf(names).some((level) => !levels.has(level)));
-  return hasOthers && levels.size === 1 ? [...levels][0] : undefined;
+/** The levels whose last change reached the member, if that of another level did not. `versions`: the newest first. */
+function onlyLevels(versions: readonly VersionEffect[], fingerprint: string, names: readonly string[]) {
+  const isOwn = new Map<string, boolean>();
+  for (const effect of versions.toReversed()) {
+    const own = effect.changedFor(fingerprint, names).length > 0 ? effect.levelsOf(names, fingerprint) : [];
+    for (const level of effect.levelsOf(names)) isOwn.set(level, own.includes(level));
+  }
+  const levels = [...isOwn.keys()].filter((level) => isOwn.get(level));
+  return levels.length < isOwn.size ? levels : undefined;
 }
 
 /** By the members of one answer, so that a thousand failing members cost one search. */

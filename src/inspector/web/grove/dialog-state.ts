@@ -78,19 +78,19 @@ export interface RevertTarget {
   readonly seq: number;
   /** Only these params. */
   readonly names?: readonly string[];
-  /** Only the values of this level. */
-  readonly level?: { readonly on: string } | { readonly on_all: true };
+  /** Only the values of these levels. */
+  readonly level?: { readonly on?: readonly string[]; readonly on_all?: true };
 }
 
 /** From the arguments of an advised `revert`. */
 export function revertTarget([seq, ...words]: readonly string[]): RevertTarget {
   const flagAt = words.findIndex((word) => word === '--on' || word === '--on-all');
   if (flagAt === -1) return { seq: Number(seq), names: words };
-  const on = words[flagAt + 1];
+  const on = words.filter((_, index) => words[index - 1] === '--on');
   return {
     seq: Number(seq),
     names: words.slice(0, flagAt),
-    level: on === undefined ? { on_all: true } : { on },
+    level: { ...(on.length > 0 && { on }), ...(words.includes('--on-all') && { on_all: true }) },
   };
 }
 
