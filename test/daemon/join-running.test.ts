@@ -128,15 +128,15 @@ describe('a node without the setting listen', () => {
         return { node, listening };
       };
       // Moves in the middle of a request, as a join does, but dials nobody.
-      const reload = async (): Promise<{ ok: true; value: string }> => {
+      const reload = async (): Promise<{ ok: true; value: string[] }> => {
         await listening.reach(inviteAt('192.0.2.7:7891'));
-        return { ok: true, value: 'moved' };
+        return { ok: true, value: ['moved'] };
       };
       const { node, listening } = await start();
       await listening.reach(inviteAt('127.0.0.1:9'));
       expect(node.endpoint.listening).toEqual(node.listening);
 
-      expect((await ctl(['--data-dir', dataDir, '--json', 'reload'])).stdout).toBe('"moved"\n');
+      expect((await ctl(['--data-dir', dataDir, '--json', 'reload'])).stdout).toContain('"moved"');
       const wildcard = /^(?:\[::\]|0\.0\.0\.0):/;
       expect(node.endpoint.listening[0]?.replace(wildcard, '')).toBe(node.listening[0]?.split(':')[1]);
       expect(node.control.status().problems.map(({ code }) => code)).not.toContain('loopback-only');
