@@ -33,11 +33,10 @@ function written(fields: string, content: string | Buffer = key) {
 it.each([
   ['binary', key],
   ['armoured', armoured],
-])('the signed text has the %s key, and needs a newer member', (_form, content) => {
+])('the signed text has the %s key', (_form, content) => {
   const { text, definition } = written(vendor, content).sign();
   expect(parseDefinitionFile(text, 'signed')).toMatchObject({
     definition: { repositories: [{ components: ['main'], key: key.toString('base64') }] },
-    deployingField: 'repositories',
   });
   expect(appDefinitionSchema.parse(definitionToJson(definition))).toEqual(definition);
 });

@@ -69,7 +69,7 @@ describe('the help', () => {
   // i[verify ctl.overview]
   it.each([
     [[], /^Usage: seedling-ctl .*\n\n.*\n\nDeploy apps:\n {2}apps .*\n.*\n +seedling-ctl apps deploy /],
-    [['grove'], /^Usage: seedling-ctl grove .*\n\n.*\n\nDaily work:\n {2}param set /],
+    [['grove'], /^Usage: seedling-ctl grove .*\n\n(?:.+\n)+\nDaily work:\n {2}param set /],
     [['keys'], /^Usage: seedling-ctl keys /],
   ])('is printed for %j, which lacks a command', async (argv, start) => {
     const help = await ctl([...argv, '--help']);

@@ -74,7 +74,9 @@ describe('the roles of keys', () => {
       reason: { message: expect.stringContaining('needs the role publish, and this key has the role read') },
     });
     expect(await client.request('/grove/params')).toMatchObject({ value: [greeting] });
-    expect((await run('keys', 'list')).stdout).toContain(`${ci.fingerprint}  database  read   ci\n`);
+    expect((await run('keys', 'list')).stdout).toContain(
+      `ci     ${ci.fingerprint.slice(0, 12)}  database  read`,
+    );
     await run('keys', 'authorise', 'ci', '--role', 'read');
     expect(
       node.control

@@ -51,7 +51,7 @@ it('before its revocation a stolen standby leads, cannot make a recovery key, an
 it('after its revocation a stolen standby leads the member that was off only until that member meets the leader', async () => {
   const { office, thief, off } = await groveWithStandby();
   await thief.close();
-  await office.run('grove', 'revoke', 'standby');
+  await office.run('grove', 'revoke', 'standby', '--accept=cut-off');
   await office.run('set', 'vpn-key', 'renewed', '--on', 'office');
   await office.close();
 

@@ -182,7 +182,7 @@ describe('a member', () => {
     await leader.ask('grove', 'group', 'add', 'north', 'reader');
     await grove.setSecret('site', 'secret of the north', '--on', 'north');
     await grove.setSecret('site', 'secret of one member', '--on', 'reader');
-    await grove.setSecret('tried', 'secret of the trial', '--try-on', 'reader');
+    await grove.setSecret('tried', 'secret of the trial', '--for-all', '--try-on', 'reader');
     await grove.spread();
     expect([closedTo(member).toSorted(), closedTo(grove.named('reader'))]).toEqual([
       ['few', 'site on north', 'site on reader', 'tried'],
