@@ -10,13 +10,11 @@ const testsIn = (...folders: readonly string[]) => folders.map((folder) => `test
 
 /** They run in the worker, and need root, other programs, many whole nodes or long waits. */
 const hostTests = testsIn(
-  'actors/apps',
-  'actors/files',
-  'actors/trial',
   'backup',
   'cli',
   'daemon',
-  'helper',
+  'deploy/*/actors',
+  'deploy/helper',
   'host',
   'interop',
   'settings',
@@ -54,7 +52,7 @@ const pathWithoutNpm = (process.env.PATH ?? '')
 /** A worker lives only while files of its project follow each other. */
 const projectsInOrder = ['processes', 'computing-mocks', 'computing', 'host', 'quick'];
 /** In these folders a small file can take half a minute. Started last, it would run while the other workers have nothing to do. */
-const slowFolders = /\/test\/(?:actors|daemon|main-way)\//;
+const slowFolders = /\/test\/(?:actors|deploy\/\w+\/actors|daemon|main-way)\//;
 
 class LongFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -72,7 +72,7 @@ describe('the check of words', () => {
     ['src/cli/a.ts', "say('the payload is stored');"],
     // biome-ignore lint/suspicious/noTemplateCurlyInString: the text is source code
     ['machines/a.ts', 'say(`published as seq ${seq}`);'],
-    ['src/apps/a.ts', "say('the node may not');"],
+    ['src/deploy/apps/a.ts', "say('the node may not');"],
     ['src/daemon/a.ts', "say('raise that setting');"],
     ['src/cli/a.ts', "say('see `grove members` there');"],
     ['docs/operating/a.md', 'Send the invitation.'],
@@ -123,7 +123,7 @@ describe('the check of raw timers', () => {
     "import { fromCallback } from 'xstate';",
     'queueMicrotask(look);',
   ])('finds %s', (text) => {
-    expect(checkRawTimers(treeOf({ 'actors/apps/a.ts': text }))).toHaveLength(1);
+    expect(checkRawTimers(treeOf({ 'src/deploy/apps/actors/a.ts': text }))).toHaveLength(1);
   });
 });
 

@@ -1,12 +1,13 @@
 /** The supervisor and the trial's machine, which runs while the node leads. */
-import type { PayloadApplied, PayloadPublished, PublishRefused } from '../events.ts';
-import { nothing, sending } from '../step.ts';
+
 import {
   type TrialChanged,
   type TrialHappened,
   type TrialInput,
   trialRequestPrefix,
-} from '../trial/trial-events.ts';
+} from '../../src/deploy/trials/machine/trial-events.ts';
+import type { PayloadApplied, PayloadPublished, PublishRefused } from '../events.ts';
+import { nothing, sending } from '../step.ts';
 import type { SupervisorContext, SupervisorStep } from './supervisor-context.ts';
 
 export function startTrial(): SupervisorStep {

@@ -1,6 +1,6 @@
 /** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
 
-import { shownConcern, withoutHashes } from '../fleet/index.ts';
+import { shownConcern, withoutHashes } from '../deploy/rules.ts';
 import { releaseName } from '../text/index.ts';
 import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answer-types.ts';
 import { labelList, type Output, safe, sentenceCharactersMax, short } from './output.ts';

@@ -2,10 +2,10 @@
 
 import { resolve } from 'node:path';
 import type { GrovePorts } from '../../actors/index.ts';
-import { createAppActions, createHookRunner, KeptFiles, openAppChanges } from '../apps/index.ts';
-import { systemCopiesAt, systemFilesAt, untrustedPath } from '../helper/index.ts';
+import { createAppActions, createHookRunner, KeptFiles, openAppChanges } from '../deploy/apps/index.ts';
+import { systemCopiesAt, systemFilesAt, untrustedPath } from '../deploy/helper/index.ts';
+import type { FileSeals } from '../deploy/ports.ts';
 import { openSecretBox } from '../keys/secret-box/index.ts';
-import type { FileSeals } from '../ports/index.ts';
 import type { NodeLog } from './log.ts';
 import { beFirstProcess } from './program/first-process.ts';
 import { helperProgram, SystemApps } from './system-apps.ts';

@@ -5,9 +5,9 @@
 
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import type { AppStore } from '../deploy/apps/ports/app-store.ts';
 import { replaceFileDurably } from '../files/index.ts';
 import { isSealedWith, readSecretKey, secretKeyFileName } from '../keys/secret-box/index.ts';
-import type { AppStore } from '../ports/app-store.ts';
 import type { SecretBox } from '../ports/index.ts';
 import { errorText } from '../protocol/index.ts';
 import type { StoredRecord } from '../store/index.ts';

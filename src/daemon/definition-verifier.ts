@@ -7,10 +7,10 @@ import {
   followedBy,
   readAppSigners,
   watchFiles,
-} from '../apps/index.ts';
+} from '../deploy/apps/index.ts';
+import { type Answer, type Perform, problemOf } from '../deploy/helper/index.ts';
+import type { DefinitionVerifier, Offer, OfferAnswer } from '../deploy/ports.ts';
 import { isCode } from '../files/index.ts';
-import { type Answer, type Perform, problemOf } from '../helper/index.ts';
-import type { DefinitionVerifier, Offer, OfferAnswer } from '../ports/index.ts';
 import { type ReportedSigners, readSignedApp, reportedSigners } from '../protocol/index.ts';
 
 // g[impl signed.signers-change]

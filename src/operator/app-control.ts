@@ -1,6 +1,6 @@
 /** The types for operator requests about apps, and for the state of apps and mappings in the answers. */
 
-import type { AppAsk, AppDefinition } from '../apps/rules/app-types.ts';
+import type { AppAsk, AppDefinition } from '../deploy/apps/rules/app-types.ts';
 import type { AppHealth, FetchProgress } from '../protocol/index.ts';
 import type { Json, ParamKind, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import type { ValueSource } from './settings/types.ts';

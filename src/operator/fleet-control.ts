@@ -1,6 +1,6 @@
 /** What the members' reports say about their apps. The daemon implements it. */
 
-import type { AppRecord } from '../fleet/index.ts';
+import type { AppRecord } from '../deploy/rules.ts';
 import type { FetchProgress, NextSteps } from '../protocol/index.ts';
 import type { ShownSigners } from '../protocol/signers/reported-signers.ts';
 import type { Refusal, Result } from '../protocol/types.ts';

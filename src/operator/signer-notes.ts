@@ -1,5 +1,5 @@
 /** Warns when an operator hands out or publishes a list of signers that is not the newest. */
-import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../apps/index.ts';
+import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../deploy/apps/index.ts';
 import { comparedListNotes, readSignedApp, type SignerList, usesApps } from '../protocol/index.ts';
 import type { Change } from '../protocol/types.ts';
 import type { NodeControl } from './control.ts';

@@ -1,22 +1,12 @@
 /** The seams between the actors and the world: one interface a file, implemented by the daemon and by the simulation. */
-export type * from './app-actions.ts';
-export type * from './app-changes.ts';
-export type * from './app-copies.ts';
-export type * from './app-listing.ts';
-export type * from './app-store.ts';
-export type * from './block-store.ts';
 export type * from './clock.ts';
 export type * from './enrolment-store.ts';
 export type * from './grove-notes.ts';
-export type * from './hook-runner.ts';
 export type * from './host.ts';
 export type * from './random.ts';
-export type * from './release-store.ts';
 export type * from './replaced-store.ts';
 export type * from './secret-box.ts';
-export type * from './signed-apps.ts';
 export type * from './signer.ts';
-export type * from './source-uploads.ts';
 export type * from './store.ts';
 export type * from './store-care.ts';
 export type * from './transport.ts';

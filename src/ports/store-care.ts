@@ -6,7 +6,7 @@ import type {
   AppHold,
   LinkTarget,
   RestoredApp,
-} from '../apps/rules/index.ts';
+} from '../deploy/apps/rules/index.ts';
 import type { RejoinRoute } from '../protocol/joining/rejoin-route.ts';
 import type { Healing } from '../protocol/reports/report-healing.ts';
 

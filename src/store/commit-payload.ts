@@ -1,5 +1,8 @@
 /** The one transaction behind every payload: membership, history, projections and audit change together or not at all. */
 
+import type { MappingsTable } from '../deploy/apps/store/mappings.ts';
+import type { ReleasesTable } from '../deploy/releases/store/release-records.ts';
+import type { ScopesTable } from '../deploy/rollouts/store/version-scopes.ts';
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';
 import { assert, isLater, isSameLine } from '../protocol/index.ts';
@@ -13,17 +16,14 @@ import type { FormerMembersTable } from './former-members.ts';
 import type { NotesTable } from './grove-notes.ts';
 import type { HistoryTable } from './history.ts';
 import type { LeadingKeysTable } from './leading-keys.ts';
-import type { MappingsTable } from './mappings.ts';
 import type { CurrentVersion, MembershipTable } from './membership.ts';
 import type { ParamsTable } from './params.ts';
 import type { ParkedPayloadsTable } from './parked-payloads.ts';
 import type { PeersTable } from './peers.ts';
 import type { RefusedPayloadsTable } from './refused-payloads.ts';
-import type { ReleasesTable } from './release-records.ts';
 import type { ReplacedTable } from './replaced-payloads.ts';
 import type { ReportsTable } from './reports.ts';
 import type { MessagesTable } from './version-messages.ts';
-import type { ScopesTable } from './version-scopes.ts';
 
 export interface GroveTables {
   readonly cells: PayloadCells;

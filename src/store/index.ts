@@ -1,6 +1,7 @@
 /** Keeps a node's state in SQLite, and locks its data directory. */
 
-export { blocksDirectoryName, openBlockFiles } from './block-files.ts';
+export { keepWhatRan, markAppsRestored } from '../deploy/apps/store/restored-apps.ts';
+export { blocksDirectoryName, openBlockFiles } from '../deploy/files/store/block-files.ts';
 export { findDamage, loadStore, withDatabaseCopy } from './copy-database.ts';
 export { databaseFiles } from './database-files.ts';
 export type { PayloadCells } from './encoding.ts';
@@ -23,5 +24,4 @@ export { lockDirectory } from './lock.ts';
 export type { FlushFile } from './log-flush.ts';
 export { shippedMigrations } from './migrate.ts';
 export { type NodeStore, type OpenStoreOptions, openStore } from './open-store.ts';
-export { keepWhatRan, markAppsRestored } from './restored-apps.ts';
 export { StoreError } from './store-error.ts';

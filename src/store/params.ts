@@ -1,5 +1,5 @@
 /** `grove_params` and `grove_facts`: what apps follow of the current payload, each row with the number at which it last changed. */
-import type { AssignedText } from '../ports/signed-apps.ts';
+import type { AssignedText } from '../deploy/apps/ports/signed-apps.ts';
 import type { ParamRow } from '../ports/store.ts';
 import { appOfParam } from '../protocol/index.ts';
 import type { Param } from '../protocol/types.ts';

@@ -2,8 +2,8 @@
 
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AnyActorRef } from 'xstate';
-import { verdictsOf } from '../../actors/gossip/member-verdicts.ts';
 import { plainWork } from '../../actors/index.ts';
+import { verdictsOf } from '../../src/deploy/rollouts/actors/member-verdicts.ts';
 import type { GroveStore, PayloadCommit, Signer } from '../../src/ports/index.ts';
 import { LinkChunks, restartsMax } from '../../src/protocol/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';

@@ -9,15 +9,15 @@ import {
   type SettledRequest,
 } from '../../actors/index.ts';
 import type { ActorFailure } from '../../machines/index.ts';
-import type { AppAsk } from '../../src/apps/rules/app-types.ts';
 import { rolloutOf } from '../../src/daemon/control/rollout.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
 import { findProblems } from '../../src/daemon/problems/problems.ts';
+import type { AppAsk } from '../../src/deploy/apps/rules/app-types.ts';
+import { brotli } from '../../src/deploy/files/brotli.ts';
+import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
 import type { Rollout } from '../../src/operator/index.ts';
 import type {
-  BlockStore,
   Clock,
-  DefinitionVerifier,
   GroveStore,
   LinkTransport,
   PayloadCommit,
@@ -31,7 +31,6 @@ import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
 import { noBlocks, plainHost } from '../../src/simulation/world/plain-ports.ts';
 import { SimulatedHooks, SimulatedSecrets } from '../../src/simulation/world/simulated-hooks.ts';
 import { type FlushFile, type NodeStore, openStore } from '../../src/store/index.ts';
-import { brotli } from '../../src/transport/brotli.ts';
 import { createNodeSigner } from '../../src/transport/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { MemoryNetwork, type MemoryTransport } from '../support/memory-network.ts';

@@ -22,7 +22,7 @@ import { inDataDirectory } from '../../src/files/index.ts';
 import { readInspectorUrl, readLocalOperatorKey } from '../../src/operator/index.ts';
 import { openStore } from '../../src/store/index.ts';
 import { loadIdentity } from '../../src/transport/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 const user = 4_321;
 

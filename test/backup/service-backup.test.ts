@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { backUp, restore } from '../../src/backup/index.ts';
 import { startNode } from '../../src/daemon/node.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
 import { ctl } from '../cli/ctl.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { packBackup, unpackBackup } from '../support/whole-backup.ts';
 
 let old: string;

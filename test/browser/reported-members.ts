@@ -3,8 +3,8 @@
  * hands on a signed report of each for every version, as a hub does.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { followedBy } from '../../src/apps/index.ts';
 import { startNode } from '../../src/daemon/index.ts';
+import { followedBy } from '../../src/deploy/apps/index.ts';
 import { type NodeControl, packageVersion } from '../../src/operator/index.ts';
 import {
   appOfParam,

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { expect } from 'vitest';
-import { makeSigningKey } from '../apps/signing-key.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import type { Place } from '../processes/support.ts';
 import { unusedPort } from '../unused-port.ts';
 

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { expect } from 'vitest';
-import { makeSigningKey } from '../apps/signing-key.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { goTo } from './browser.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';

@@ -1,6 +1,6 @@
 /** How a terminal shows failures and trials. The members are real nodes, whose time passes when a test says so. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { rollout, type TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { ctl } from './ctl.ts';

@@ -1,6 +1,6 @@
 /** `grove rollout`, and commands that wait for it. The members are real nodes, whose time passes when a test says so. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { sharedSettings } from '../../src/simulation/reference-fleet.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';

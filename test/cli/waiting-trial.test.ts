@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { appDefinitionSchema } from '../../src/apps/index.ts';
+import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { ctl } from './ctl.ts';

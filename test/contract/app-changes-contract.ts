@@ -3,9 +3,9 @@
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { appDefinitionSchema } from '../../src/apps/index.ts';
-import type { AppDefinition, AppValues } from '../../src/apps/rules/index.ts';
-import type { AppChanges, ChangeHandler, ChangeOutcome, Comparison } from '../../src/ports/index.ts';
+import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
+import type { AppDefinition, AppValues } from '../../src/deploy/apps/rules/index.ts';
+import type { AppChanges, ChangeHandler, ChangeOutcome, Comparison } from '../../src/deploy/ports.ts';
 import { longRun } from '../long-run.ts';
 
 export interface ChangesHarness {

@@ -1,7 +1,7 @@
 /** The contract of the hook runner port, for real processes and for the simulation. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { hookOutputBytesMax } from '../../src/apps/rules/index.ts';
-import type { HookEnd, HookRun, HookRunner, HookStartFailure } from '../../src/ports/index.ts';
+import { hookOutputBytesMax } from '../../src/deploy/apps/rules/index.ts';
+import type { HookEnd, HookRun, HookRunner, HookStartFailure } from '../../src/deploy/ports.ts';
 
 /** Commands that behave as their names say. */
 export interface Programs {

@@ -1,7 +1,7 @@
 /** The daemon's hook runner, on real processes, against the contract. */
 
-import { createHookRunner } from '../../src/apps/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
+import { createHookRunner } from '../../src/deploy/apps/index.ts';
 import { hookRunnerContract } from './hook-runner-contract.ts';
 
 hookRunnerContract('child processes', () => {

@@ -1,8 +1,8 @@
 /** The part of the store's contract that concerns apps: their values, operations and mappings. */
 import { expect, it } from 'vitest';
-import type { AppDefinition } from '../../src/apps/rules/app-types.ts';
-import { leftSecretsMax } from '../../src/apps/rules/index.ts';
-import type { AppChange, AppRow, NewOperation } from '../../src/ports/app-store.ts';
+import type { AppChange, AppRow, NewOperation } from '../../src/deploy/apps/ports/app-store.ts';
+import type { AppDefinition } from '../../src/deploy/apps/rules/app-types.ts';
+import { leftSecretsMax } from '../../src/deploy/apps/rules/index.ts';
 import type { GroveStore } from '../../src/ports/store.ts';
 import { groveId, leaderFingerprint, payloadCommit, text } from '../store/payload-fixture.ts';
 

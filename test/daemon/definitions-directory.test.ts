@@ -7,7 +7,7 @@ import { DefinitionsDirectory } from '../../src/daemon/definitions-directory.ts'
 import { silentNodeLog } from '../../src/daemon/log.ts';
 import { StoreError } from '../../src/store/index.ts';
 import { TestGrove } from '../actors/test-grove.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 // i[verify daemon.apps-directory]
 it.each(['audit', 'app'])(

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { ControlSources } from '../../src/daemon/control/control-sources.ts';
 import { downgradeWindowProblem } from '../../src/daemon/downgrade-window.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 // i[verify daemon.downgrade-window]
 it('a node refuses changes when lstat of may-go-back fails with another error than ENOENT', () => {

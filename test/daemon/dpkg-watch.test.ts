@@ -8,7 +8,7 @@ import { createActor } from 'xstate';
 import { watchActor } from '../../src/daemon/daemon-actors.ts';
 import { DpkgWatch } from '../../src/daemon/dpkg-watch.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 // i[verify app.dpkg-broken]
 it.runIf(process.platform === 'linux')(

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { temporaryDirectory } from '../apps/fixture.ts';
 import { ctl } from '../cli/ctl.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { groveOf, type OperatedNode } from './secret-nodes.ts';
 
 // g[verify apps.defaults]

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { relayStateOf } from '../../actors/index.ts';
 import { openStore } from '../../src/store/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
 import { ctl } from '../cli/ctl.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import {
   codesOf,
   expectToFollow,

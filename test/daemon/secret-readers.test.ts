@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Three = [OperatedNode, OperatedNode, OperatedNode];

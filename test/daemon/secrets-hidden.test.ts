@@ -8,10 +8,10 @@ import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, writeF
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { renderTemplate } from '../../src/apps/index.ts';
+import { renderTemplate } from '../../src/deploy/apps/index.ts';
 import { helperNames } from '../../src/protocol/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
 import { ctl } from '../cli/ctl.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { operatedNode } from './secret-nodes.ts';
 
 const signs = fc.string({

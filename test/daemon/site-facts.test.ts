@@ -9,7 +9,7 @@ import { DiskWatch, isLow } from '../../src/daemon/disk-watch.ts';
 import { isReadOnly } from '../../src/files/index.ts';
 import type { GroveNotes } from '../../src/ports/index.ts';
 import { siteFactsOf } from '../../src/protocol/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { leaderAndSite, soon } from './healing/site.ts';
 import { groveOf, type OperatedNode } from './secret-nodes.ts';
 

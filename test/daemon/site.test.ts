@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { temporaryDirectory } from '../apps/fixture.ts';
 import { ctl } from '../cli/ctl.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { destroyDatabase, leaderAndSite, soon } from './healing/site.ts';
 import { groveOf, type OperatedNode, payloadOf } from './secret-nodes.ts';
 

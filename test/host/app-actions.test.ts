@@ -18,12 +18,17 @@ import {
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { appDefinitionSchema, createAppActions, createHookRunner, KeptFiles } from '../../src/apps/index.ts';
-import { compareFile, draftFile } from '../../src/apps/render-file.ts';
-import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/apps/rules/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import type { ActionOutcome, RenderRequest, RenderResult } from '../../src/ports/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { compareFile, draftFile } from '../../src/deploy/apps/host/render-file.ts';
+import {
+  appDefinitionSchema,
+  createAppActions,
+  createHookRunner,
+  KeptFiles,
+} from '../../src/deploy/apps/index.ts';
+import type { AppRender, AppRestart, AppSignal, AppValues } from '../../src/deploy/apps/rules/index.ts';
+import type { ActionOutcome, RenderRequest, RenderResult } from '../../src/deploy/ports.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { renderFile } from './render-file.ts';
 
 const isRoot = process.getuid?.() === 0;

@@ -2,11 +2,16 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { appDefinitionSchema, createHookRunner, KeptFiles, openAppChanges } from '../../src/apps/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import type { ChangeOutcome } from '../../src/ports/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import {
+  appDefinitionSchema,
+  createHookRunner,
+  KeptFiles,
+  openAppChanges,
+} from '../../src/deploy/apps/index.ts';
+import type { ChangeOutcome } from '../../src/deploy/ports.ts';
 import { appChangesContract } from '../contract/app-changes-contract.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 function open(directory: string) {
   const runner = createHookRunner({ clock: systemClock, environment: {}, node: `changes-${process.pid}` });

@@ -4,22 +4,22 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { systemClock } from '../../src/daemon/system-ports.ts';
 import {
   createAppActions,
   createHookRunner,
   KeptFiles,
   ownCopies,
   systemCalls,
-} from '../../src/apps/index.ts';
-import { systemClock } from '../../src/daemon/system-ports.ts';
+} from '../../src/deploy/apps/index.ts';
 import type {
   ActionOutcome,
   AppFileRow,
   FileComparison,
   RenderRequest,
   RenderResult,
-} from '../../src/ports/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+} from '../../src/deploy/ports.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { bindDirectory, likeFat } from '../support/bindfs.ts';
 import { renderFile } from './render-file.ts';
 

@@ -7,8 +7,8 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { historyVersionsMax } from '../../src/protocol/limits.ts';
 import { SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
-import { makeSigningKey } from '../apps/signing-key.ts';
 import { type CtlOptions, ctl, temporaryDirectory } from '../cli/ctl.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 
 const definition = `app: shop

@@ -1,9 +1,9 @@
 /** The warning that a failed release will run again. The members are real nodes, whose time passes when the test says so. */
 import { expect, it, onTestFinished } from 'vitest';
 import { NodeClock } from '../actors/test-grove.ts';
-import { makeSigningKey } from '../apps/signing-key.ts';
 import { ctl } from '../cli/ctl.ts';
 import { trustingVerifier } from '../daemon/going-back/release-grove.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { startNode } from '../operator/fixture.ts';
 
 // i[verify check.failed-release]

@@ -3,13 +3,13 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { UploadPiece } from '../../src/ports/index.ts';
+import type { UploadPiece } from '../../src/deploy/ports.ts';
 import { refuse } from '../../src/protocol/index.ts';
 import { hexNoise, madeSource, noise } from '../../src/simulation/world/made-source.ts';
 import { refOf, SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
 import { brotli } from '../../src/transport/index.ts';
-import { makeSigningKey } from '../apps/signing-key.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 
 type Files = { readonly [name: string]: Uint8Array };

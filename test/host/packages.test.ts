@@ -13,11 +13,11 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { createHookRunner, KeptFiles, openAppChanges } from '../../src/apps/index.ts';
 import { DpkgWatch } from '../../src/daemon/dpkg-watch.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
-import { sourceTasks } from '../helper/source-fixture.ts';
+import { createHookRunner, KeptFiles, openAppChanges } from '../../src/deploy/apps/index.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
+import { sourceTasks } from '../deploy/helper/source-fixture.ts';
 
 function machine() {
   const directory = temporaryDirectory();

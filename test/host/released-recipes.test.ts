@@ -4,8 +4,8 @@ import { cpSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { readSignableApp } from '../../src/apps/index.ts';
-import { definitionText } from '../../src/apps/rules/definition-change.ts';
+import { readSignableApp } from '../../src/deploy/apps/index.ts';
+import { definitionText } from '../../src/deploy/apps/rules/definition-change.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { unpackReleased } from '../released/program.ts';
 

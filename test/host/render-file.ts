@@ -1,5 +1,5 @@
 /** Drafts one file and puts it in place, as a change without a check does. */
-import type { ActionOutcome, AppActions, RenderRequest, RenderResult } from '../../src/ports/index.ts';
+import type { ActionOutcome, AppActions, RenderRequest, RenderResult } from '../../src/deploy/ports.ts';
 
 export function renderFile(
   actions: AppActions,

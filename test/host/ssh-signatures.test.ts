@@ -5,9 +5,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { readAppSigners, signAppText, verifySignedApp } from '../../src/apps/index.ts';
+import { readAppSigners, signAppText, verifySignedApp } from '../../src/deploy/apps/index.ts';
 import { parseAppSigners } from '../../src/protocol/index.ts';
-import { makeSigningKey } from '../apps/signing-key.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'signatures-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { renderTemplate } from '../../src/apps/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { renderTemplate } from '../../src/deploy/apps/index.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { longRun } from '../long-run.ts';
 
 const pieces = [...`ab1 '"\`\\$#={}%&<>:/@?+*!\n\té€😀`, `\${HOME}`, '$HOME', '\\n', '\r', ']]>', '\nB=2'];

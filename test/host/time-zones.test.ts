@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { systemTimeZone } from '../../src/apps/index.ts';
-import { localTimestamp, readZoneFile } from '../../src/apps/rules/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
+import { systemTimeZone } from '../../src/deploy/apps/index.ts';
+import { localTimestamp, readZoneFile } from '../../src/deploy/apps/rules/index.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 /** Each hour of a leap year, and of a year after the last transition in most files. */
 const moments = [2028, 2041].flatMap((year) =>

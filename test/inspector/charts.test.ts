@@ -27,7 +27,7 @@ const drawn: Drawn[] = [];
 beforeAll(async () => {
   // The layout library's types describe another export than its module has.
   const elk = new (ELK as unknown as new () => ConstructorParameters<typeof Object>[0])();
-  const machines = await readMachines(root, (file) => import(`${root}machines/${file}.ts`));
+  const machines = await readMachines(root, (file) => import(`${root}${file}.ts`));
   for (const { machine, title, about, delays } of machines) {
     drawn.push({ machine, chart: await layOut(describeMachine(machine, { title, about, delays }), elk) });
   }

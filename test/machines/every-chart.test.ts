@@ -1,4 +1,4 @@
-/** A new statechart needs a model and a drawing. The charts are found in the files of `machines`, so none can be forgotten in a list. */
+/** A new statechart needs a model and a drawing. The charts are found in the files, so none can be forgotten in a list. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,8 +11,8 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 /** The charts without a model of their own, and what tests them. */
 const withoutModel = {
   links: 'the model of the supervisor runs both charts together',
-  files: 'whole nodes in test/actors/files',
-  fetch: 'whole nodes in test/actors/files',
+  files: 'whole nodes in test/deploy/files/actors',
+  fetch: 'whole nodes in test/deploy/files/actors',
 };
 
 function filesIn(folder: string, ending: string): readonly string[] {
@@ -25,7 +25,7 @@ async function exportsOf(paths: readonly string[]): Promise<readonly [string, un
 }
 
 async function chartIds(): Promise<readonly string[]> {
-  const exported = await exportsOf(filesIn('machines', '.ts'));
+  const exported = await exportsOf([...filesIn('machines', '.ts'), ...filesIn('src', '-machine.ts')]);
   return [...new Set(exported.flatMap(([, value]) => (value instanceof StateMachine ? [value.id] : [])))];
 }
 
@@ -41,7 +41,7 @@ it('every chart has a model that a test checks, except the listed ones', async (
 });
 
 it('every chart is drawn in docs/machines.md and on the page', async () => {
-  const drawn = await readMachines(root, (file) => import(join(root, 'machines', `${file}.ts`)));
+  const drawn = await readMachines(root, (file) => import(join(root, `${file}.ts`)));
   const missing = (await chartIds()).filter((id) => !drawn.some(({ machine }) => machine.id === id));
   expect(missing, 'end the name of the chart’s export in Machine').toEqual([]);
 });

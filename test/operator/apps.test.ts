@@ -1,6 +1,6 @@
 /** The operator methods for apps and mappings: their answers and refusals. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { appDefinitionSchema, definitionToJson } from '../../src/apps/index.ts';
+import { appDefinitionSchema, definitionToJson } from '../../src/deploy/apps/index.ts';
 import type { ClosableOperatorClient } from '../../src/operator/index.ts';
 import { type OperatorNode, startNode } from './fixture.ts';
 

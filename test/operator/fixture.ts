@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { createNodeControl } from '../../src/daemon/control/node-control.ts';
+import type { BlockStore } from '../../src/deploy/ports.ts';
 import type { NodeControl, PeerStatus } from '../../src/operator/index.ts';
 import {
   type AuthorisedKeys,
@@ -21,7 +22,6 @@ import {
   serveOperators,
   type Timers,
 } from '../../src/operator/index.ts';
-import type { BlockStore } from '../../src/ports/index.ts';
 import type { Json, RequestActor } from '../../src/protocol/types.ts';
 import { createEndpoint, createNodeSigner, type Identity, loadIdentity } from '../../src/transport/index.ts';
 import type { Connection, Endpoint } from '../../src/transport/types.ts';

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { makeSigningKey } from '../apps/signing-key.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { formGrove } from './publishing.ts';
 import { createPlace, type Place } from './support.ts';
 

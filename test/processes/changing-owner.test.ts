@@ -4,14 +4,14 @@ import { chmodSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { ownerWarnings } from '../../src/apps/index.ts';
-import type { AppDefinition } from '../../src/apps/rules/index.ts';
+import { ownerWarnings } from '../../src/deploy/apps/index.ts';
+import type { AppDefinition } from '../../src/deploy/apps/rules/index.ts';
+import { createHelperClient, portOf } from '../../src/deploy/helper/index.ts';
+import type { ChangeOutcome } from '../../src/deploy/ports.ts';
 import { findAccount, userName } from '../../src/files/index.ts';
-import { createHelperClient, portOf } from '../../src/helper/index.ts';
-import type { ChangeOutcome } from '../../src/ports/index.ts';
-import { makeSigningKey } from '../apps/signing-key.ts';
-import { helperPlace, isRoot } from '../helper/helper-fixture.ts';
-import { sourceTasks } from '../helper/source-fixture.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
+import { helperPlace, isRoot } from '../deploy/helper/helper-fixture.ts';
+import { sourceTasks } from '../deploy/helper/source-fixture.ts';
 import { daemonProgram } from './support.ts';
 
 const succeeded = { failure: null };

@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { makeSigningKey } from '../apps/signing-key.ts';
 import { ctl } from '../cli/ctl.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { formGrove } from './publishing.ts';
 import { confirmWithin, createPlace } from './support.ts';
 

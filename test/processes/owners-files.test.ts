@@ -16,13 +16,13 @@ import {
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { appDefinitionSchema } from '../../src/apps/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import { portOf, UserChanges } from '../../src/helper/index.ts';
-import { openOwnChanges } from '../../src/helper/user-changes.ts';
-import type { ChangeOutcome, Comparison } from '../../src/ports/index.ts';
-import { temporaryDirectory } from '../apps/fixture.ts';
-import { sourceTasks } from '../helper/source-fixture.ts';
+import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
+import { portOf, UserChanges } from '../../src/deploy/helper/index.ts';
+import { openOwnChanges } from '../../src/deploy/helper/user-changes.ts';
+import type { ChangeOutcome, Comparison } from '../../src/deploy/ports.ts';
+import { temporaryDirectory } from '../deploy/apps/fixture.ts';
+import { sourceTasks } from '../deploy/helper/source-fixture.ts';
 import { daemonProgram } from './support.ts';
 
 const nobody = 65_534;

@@ -5,11 +5,11 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, statSync, wr
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { appDefinitionSchema } from '../../src/apps/index.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import { findAccount } from '../../src/helper/accounts.ts';
-import { createHelperClient, portOf, UserChanges } from '../../src/helper/index.ts';
-import { sourceTasks } from '../helper/source-fixture.ts';
+import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
+import { findAccount } from '../../src/deploy/helper/accounts.ts';
+import { createHelperClient, portOf, UserChanges } from '../../src/deploy/helper/index.ts';
+import { sourceTasks } from '../deploy/helper/source-fixture.ts';
 import { isRunning } from '../support/is-running.ts';
 import { asAnotherUser } from './readable-daemon.ts';
 import { createPlace, ctlProgram, daemonProgram, type Place } from './support.ts';

@@ -1,4 +1,4 @@
-/** Trials on real nodes, through the command line. The whole nodes of test/actors/trial have the other cases. */
+/** Trials on real nodes, through the command line. The whole nodes of test/deploy/trials/actors have the other cases. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';

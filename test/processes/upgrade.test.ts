@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { guardCodes } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
-import { makeSigningKey } from '../apps/signing-key.ts';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { variations } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import type { AppAnswer } from './apps-support.ts';

@@ -10,9 +10,9 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 describe('docs/machines.md', () => {
   it('is what `npm run docs` draws', async () => {
-    const drawn = await drawMachines(root, (file) => import(`${root}machines/${file}.ts`));
+    const drawn = await drawMachines(root, (file) => import(`${root}${file}.ts`));
     expect(readFileSync(new URL('../../docs/machines.md', import.meta.url), 'utf8')).toBe(drawn);
-    for (const [path, svg] of await drawPictures(root, (file) => import(`${root}machines/${file}.ts`)))
+    for (const [path, svg] of await drawPictures(root, (file) => import(`${root}${file}.ts`)))
       expect(readFileSync(`${root}docs/${path}`, 'utf8')).toBe(svg);
   });
 });

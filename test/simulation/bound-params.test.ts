@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { boundParamsFollow } from '../../src/simulation/checks/bound-params-follow.ts';
 import type { CrashPoint } from '../../src/simulation/world/simulated-disk.ts';
 import { World } from '../../src/simulation/world/world.ts';
-import { appOf } from '../actors/apps/app-fixture.ts';
+import { appOf } from '../deploy/apps/actors/app-fixture.ts';
 import { variations } from '../long-run.ts';
 
 const points: readonly CrashPoint[] = ['verifying', 'before-commit', 'after-commit', 'sending'];

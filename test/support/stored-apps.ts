@@ -1,6 +1,6 @@
 /** The summary of a store's apps, without what only a running node knows. */
-import { reportedApps } from '../../actors/apps/app-summary.ts';
-import { HealthRecords } from '../../actors/apps/health-records.ts';
+import { reportedApps } from '../../src/deploy/apps/actors/app-summary.ts';
+import { HealthRecords } from '../../src/deploy/apps/actors/health-records.ts';
 import type { GroveStore } from '../../src/ports/index.ts';
 
 export function storedApps(store: GroveStore) {

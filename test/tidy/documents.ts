@@ -8,12 +8,14 @@ const operatorEvents = 'machines/grove-events.ts';
 export function checkMachineEvents(tree: Tree): readonly Finding[] {
   const paths = [...tree.keys()];
   const eventFiles = paths.filter(
-    (path) => /^machines\/([a-z/-]+-)?events\.ts$/.test(path) && path !== operatorEvents,
+    (path) =>
+      /^(machines|src\/deploy\/\w+\/machine)\/([a-z/-]+-)?events\.ts$/.test(path) && path !== operatorEvents,
   );
   // A chart without a file of events in its folder, such as the notifier's, declares them itself.
   const charts = paths.filter(
     (path) =>
-      /^machines\/.+-machine\.ts$/.test(path) && !eventFiles.some((file) => dirname(file) === dirname(path)),
+      /^(machines|src)\/.+-machine\.ts$/.test(path) &&
+      !eventFiles.some((file) => dirname(file) === dirname(path)),
   );
   const files = [...eventFiles, ...charts];
   const protocol = [

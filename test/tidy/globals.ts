@@ -23,13 +23,13 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/daemon/': ['clock', 'timers', 'environment', 'console'],
   'src/cli/': ['clock', 'timers', 'environment', 'console'],
   'src/demo/': ['clock', 'timers', 'environment', 'console'],
-  'src/helper/seedling-helper.ts': ['clock', 'timers', 'environment'],
+  'src/deploy/helper/seedling-helper.ts': ['clock', 'timers', 'environment'],
   // It hands the environment on to a child process, and reads nothing from it.
   'src/files/name-look-up.ts': ['environment'],
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
-  'src/apps/rules/': [],
-  'src/apps/': ['timers'],
+  'src/deploy/apps/host/': ['timers'],
+  'src/deploy/apps/definitions/': ['timers'],
   'src/simulation/program/': ['clock', 'timers', 'environment', 'console'],
   'src/inspector/web/': ['clock', 'timers', 'console'],
 };

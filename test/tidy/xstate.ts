@@ -35,7 +35,7 @@ const unsupervised = new Map([
 
 export function checkRawTimers(tree: Tree): readonly Finding[] {
   return codeFiles(tree)
-    .filter(([path]) => path.startsWith('actors/'))
+    .filter(([path]) => /^(src\/deploy\/\w+\/)?actors\//.test(path))
     .flatMap(([path, text]) => {
       const findings = new Set<Finding>();
       walk(parse(path, text), (node) => {

@@ -8,8 +8,8 @@ import {
   checkApps,
   findingOf,
   type MembersProblem,
-} from '../../apps/index.ts';
-import type { Finding } from '../../apps/rules/index.ts';
+} from '../../deploy/apps/index.ts';
+import type { Finding } from '../../deploy/apps/rules/index.ts';
 import { allValues, groupsOf, isFingerprint, levelsProblem } from '../../protocol/index.ts';
 import type { Member, Payload } from '../../protocol/types.ts';
 import { didYouMeanInstead, editDistance } from '../../text/index.ts';

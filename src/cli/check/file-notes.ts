@@ -1,5 +1,5 @@
 /** Notes on likely mistakes in a params file. Each may be intended, so a note fails no job. */
-import { definitionNotes, jinjaBlock, mergeMarker } from '../../apps/index.ts';
+import { definitionNotes, jinjaBlock, mergeMarker } from '../../deploy/apps/index.ts';
 import {
   allValues,
   countedBytes,

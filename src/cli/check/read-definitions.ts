@@ -14,13 +14,13 @@ import {
   templateFileDoubts,
   templateNameNotes,
   withPins,
-} from '../../apps/index.ts';
+} from '../../deploy/apps/index.ts';
 import {
   type AppDefinition,
   sourceUses,
   templateBytesMax,
   templateFileBytesMax,
-} from '../../apps/rules/index.ts';
+} from '../../deploy/apps/rules/index.ts';
 import { readTextFile } from '../../files/index.ts';
 import { plainValue, readSignedApp, type SignedApp, sourceAdvice, utf8Length } from '../../protocol/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';

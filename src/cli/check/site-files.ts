@@ -1,5 +1,5 @@
 /** `check --on`: the files of one member or group, as its apps would write them. */
-import { type ResolvedApp, renderTemplate } from '../../apps/index.ts';
+import { type ResolvedApp, renderTemplate } from '../../deploy/apps/index.ts';
 import { groupsOf, secretMark } from '../../protocol/index.ts';
 import type { Member, Payload } from '../../protocol/types.ts';
 import { didYouMeanInstead, plainLabel, secretIn } from '../../text/index.ts';

@@ -2,8 +2,8 @@
  * The values of a params file that none of its apps follows. A local app may follow such a value, so the value is an error only when
  * an app of the file has an unfollowed param of that name. A similar name proves nothing: `https-proxy` is no misspelt `http-proxy`.
  */
-import { followedBy } from '../../apps/index.ts';
-import type { AppDefinition, Finding } from '../../apps/rules/index.ts';
+import { followedBy } from '../../deploy/apps/index.ts';
+import type { AppDefinition, Finding } from '../../deploy/apps/rules/index.ts';
 import { allValues, byPlace, describePlaces, placeKey, readableValues } from '../../protocol/index.ts';
 import type { Value } from '../../protocol/types.ts';
 import { didYouMeanInstead, editDistance, nearestNames } from '../../text/index.ts';

@@ -1,7 +1,7 @@
 /** `apps …`: lists the commands for the fleet's apps, and has those for this machine's. */
 
 import type { Command } from 'commander';
-import { knownStateFields } from '../../apps/rules/index.ts';
+import { knownStateFields } from '../../deploy/apps/rules/index.ts';
 import type { AnswerOf } from '../../operator/index.ts';
 import {
   fetchText,
@@ -204,7 +204,9 @@ async function fromFile(
   if (param.length + secretParam.length + require.length > 0 || (onChange ?? install) !== undefined)
     throw usageError('give --from, or the app in options, not both');
   const source = inputName(path);
-  const { definitionToJson, parseDefinitionFile, templateFileDoubts } = await import('../../apps/index.ts');
+  const { definitionToJson, parseDefinitionFile, templateFileDoubts } = await import(
+    '../../deploy/apps/index.ts'
+  );
   const parsed = parseDefinitionFile(await readInput(io, path));
   if (!parsed.ok) throw usageError(describeProblems(parsed.problems, source));
   const { definition } = parsed;

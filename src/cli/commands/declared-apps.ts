@@ -3,7 +3,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { durationText, holdMsMax, parseDuration, shownStep } from '../../apps/rules/index.ts';
+import { durationText, holdMsMax, parseDuration, shownStep } from '../../deploy/apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import type { AppApplied, AppPreviewed } from '../../operator/contract/results.ts';
 import type { AnswerOf } from '../../operator/index.ts';
@@ -145,14 +145,14 @@ function definitionFiles(directory: string): readonly string[] {
 }
 
 async function mistakesOf({ path, text }: Source): Promise<readonly string[]> {
-  const { parseDefinitionFile } = await import('../../apps/index.ts');
+  const { parseDefinitionFile } = await import('../../deploy/apps/index.ts');
   const parsed = parseDefinitionFile(text);
   return parsed.ok ? [] : [describeProblems(parsed.problems, path)];
 }
 
 /** The node warns of the definition's text, and reads a template file only when it writes the target. */
 async function doubtsOfTemplates({ text }: Source): Promise<readonly string[]> {
-  const { parseDefinitionFile, templateFileDoubts } = await import('../../apps/index.ts');
+  const { parseDefinitionFile, templateFileDoubts } = await import('../../deploy/apps/index.ts');
   const parsed = parseDefinitionFile(text);
   return parsed.ok ? templateFileDoubts(parsed.definition) : [];
 }

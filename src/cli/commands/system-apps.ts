@@ -12,9 +12,9 @@ import {
   prepareWords,
   renderedBytesMax,
   templateFileBytesMax,
-} from '../../apps/rules/index.ts';
+} from '../../deploy/apps/rules/index.ts';
+import type { Installation } from '../../deploy/helper/index.ts';
 import { fileReason, isCode, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
-import type { Installation } from '../../helper/index.ts';
 import type { AnswerOf } from '../../operator/index.ts';
 import { sourceAdvice } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
@@ -25,7 +25,7 @@ import { readInput } from '../read-input.ts';
 /** The text of a definition, with full paths of the templates that lie beside it. */
 export async function readDefinition({ io }: CommandContext, file: string): Promise<string> {
   const text = await readInput(io, file);
-  const { anchorTemplates } = await import('../../apps/index.ts');
+  const { anchorTemplates } = await import('../../deploy/apps/index.ts');
   return anchorTemplates(text, file === '-' ? resolve() : dirname(resolve(file)));
 }
 
@@ -39,7 +39,7 @@ export async function applyDefinition(
 ): Promise<AnswerOf<'/apps/apply'>> {
   const { request, io } = context;
   const apply = (applied: string) => request('/apps/apply', { text: applied, dry_run: dryRun, accept });
-  const { parseDefinitionFile } = await import('../../apps/index.ts');
+  const { parseDefinitionFile } = await import('../../deploy/apps/index.ts');
   const parsed = parseDefinitionFile(text);
   if (!parsed.ok) return apply(text);
   const { definition } = parsed;
@@ -49,7 +49,7 @@ export async function applyDefinition(
     definition.name,
     () => apply(text),
     async () => {
-      const { installApp } = await import('../../helper/index.ts');
+      const { installApp } = await import('../../deploy/helper/index.ts');
       const isPrivate = file === '-' || (statSync(file).mode & 0o004) === 0;
       const installation = asRefusal(() => installApp({ text, definition, isPrivate }, io.env));
       return settle(installation, () => apply(installation.text));
@@ -74,7 +74,7 @@ async function orAsRoot<Answer>(
     const needed = error instanceof CtlError && isRootHere(context) ? error.details?.system_app : undefined;
     if (needed === 'install' && install !== undefined) return install();
     if (needed !== 'uninstall') throw error;
-    const { uninstallApp } = await import('../../helper/index.ts');
+    const { uninstallApp } = await import('../../deploy/helper/index.ts');
     const installation = asRefusal(() => uninstallApp(app, context.io.env));
     if (installation === null) throw error;
     return settle(installation, ask);
@@ -117,7 +117,7 @@ export async function diffOf(context: CommandContext, app: string): Promise<Answ
     context.output.note(`${app} is a system app: root sees the lines that differ, on the node's machine`);
     return answer;
   }
-  const { InstalledAppsReader, systemAppsDirectory } = await import('../../helper/index.ts');
+  const { InstalledAppsReader, systemAppsDirectory } = await import('../../deploy/helper/index.ts');
   // The paths that root reads are never the node's choice.
   const { apps } = new InstalledAppsReader(systemAppsDirectory(context.io.env)).read();
   const definition = apps.find((one) => one.definition.name === app)?.definition;
@@ -138,7 +138,7 @@ async function withPreview(
 ): Promise<AnswerOf<'/apps/apply'>> {
   if (!('files' in answer) || definition.user === undefined || !isRootHere(context)) return answer;
   const { request, io } = context;
-  const { installProblem } = await import('../../helper/index.ts');
+  const { installProblem } = await import('../../deploy/helper/index.ts');
   const problem = installProblem(definition, io.env);
   if (problem !== null) throw new CtlError(exitCodes.refused, 'requirements_invalid', problem);
   const { created, changed, mapped, dropped, files, runs } = answer;
@@ -192,7 +192,7 @@ async function compareFiles(
   { params, render }: AppDefinition,
   given: AppValues,
 ): Promise<AnswerOf<'/apps/diff'>['files']> {
-  const { comparedTexts, renderTemplate } = await import('../../apps/index.ts');
+  const { comparedTexts, renderTemplate } = await import('../../deploy/apps/index.ts');
   const values = Object.fromEntries(
     params.map(({ name, secret, default_value }) => {
       const value = given[name] ?? default_value;

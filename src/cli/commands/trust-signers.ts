@@ -32,8 +32,8 @@ async function trust({ io, options, output }: CommandContext, given: readonly st
     throw usageError(
       'only root on a machine can change its trusted signers: run apps trust there, without --host and SEEDLING_HOST',
     );
-  const { appSignersPath, readAppSigners } = await import('../../apps/index.ts');
-  const { addAppSigners } = await import('../../helper/index.ts');
+  const { appSignersPath, readAppSigners } = await import('../../deploy/apps/index.ts');
+  const { addAppSigners } = await import('../../deploy/helper/index.ts');
   const file = appSignersPath(io.env);
   const wanted = await readSignerList(io, given);
   const before = readAppSigners(file);

@@ -11,7 +11,7 @@ export async function helperFindings({ status }: NodeAnswers): Promise<readonly 
   const { helper } = status;
   const { message, actions = [] } = problemOf('helper-silent', null);
   if (helper?.socket === undefined || helper.is_silent || isDenied(helper.socket)) return [];
-  const { helperAnswers } = await import('../../helper/index.ts');
+  const { helperAnswers } = await import('../../deploy/helper/index.ts');
   return [
     (await helperAnswers(helper.socket))
       ? good('helper', 'the root helper answers')

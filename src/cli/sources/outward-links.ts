@@ -1,5 +1,5 @@
 /** The links that lead out of a source, which a signer is shown. */
-import type { Manifest } from '../../fleet/index.ts';
+import type { Manifest } from '../../deploy/rules.ts';
 
 /** As in Linux. */
 const linkHopsMax = 40;

@@ -1,6 +1,6 @@
 /** The parts of a node that operator requests read from. */
 import type { GroveSystem } from '../../../actors/index.ts';
-import type { KeptFiles } from '../../apps/index.ts';
+import type { KeptFiles } from '../../deploy/apps/index.ts';
 
 import type { Problem, RefusedMachine } from '../../operator/index.ts';
 import type { Clock, GroveStore, LinkTransport } from '../../ports/index.ts';

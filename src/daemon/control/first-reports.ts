@@ -1,6 +1,6 @@
 /** Waits for the first reports of members that have just linked. */
 import { verdictsOf } from '../../../actors/index.ts';
-import type { JudgedMember } from '../../fleet/index.ts';
+import type { JudgedMember } from '../../deploy/rules.ts';
 import type { ControlSources } from './control-sources.ts';
 import { connectedPeers, knownReports } from './grove-view.ts';
 

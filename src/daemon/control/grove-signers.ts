@@ -2,7 +2,7 @@
  * On the leader: compares the signing keys that each member reports with the newest list. A list that was published for one group
  * leaves the other members up to date, and with the retired key, so their standing cannot show this.
  */
-import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../apps/index.ts';
+import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../deploy/apps/index.ts';
 import type { GroveSigners, MemberSigners, Problem } from '../../operator/index.ts';
 import {
   appOfParam,

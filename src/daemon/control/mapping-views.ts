@@ -1,7 +1,8 @@
 /** Answers `grove mappings`: whether the value of each followed param has reached its app. */
-import { type AppStatus, appStatus, storedSigns } from '../../apps/rules/index.ts';
+import { type AppStatus, appStatus, storedSigns } from '../../deploy/apps/rules/index.ts';
+import type { FilesState, MappingRow, OperationKind } from '../../deploy/ports.ts';
 import type { MappingState, MappingView } from '../../operator/index.ts';
-import type { FilesState, GroveStore, MappingRow, OperationKind } from '../../ports/index.ts';
+import type { GroveStore } from '../../ports/index.ts';
 import type { Sources } from './own-values.ts';
 
 export function mappingViews(apps: GroveStore['apps'], sources: Sources): readonly MappingView[] {

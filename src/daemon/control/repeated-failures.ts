@@ -1,8 +1,8 @@
 /** A failed release stays published, so the members that have undone it run it again when one of its values changes. */
 import { witnessesOf } from '../../../actors/index.ts';
-import { followedBy, windowOfApp } from '../../apps/index.ts';
-import type { Finding } from '../../apps/rules/index.ts';
-import { troublesOf } from '../../fleet/index.ts';
+import { followedBy, windowOfApp } from '../../deploy/apps/index.ts';
+import type { Finding } from '../../deploy/apps/rules/index.ts';
+import { troublesOf } from '../../deploy/rules.ts';
 import {
   appOfParam,
   appValues,

@@ -1,5 +1,5 @@
 /** Looks up the values that the members' apps run with. A report names only a version and the digests of params. */
-import { assignedDefinition } from '../../apps/index.ts';
+import { assignedDefinition } from '../../deploy/apps/index.ts';
 import {
   allValues,
   assignedApps,

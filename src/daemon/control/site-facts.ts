@@ -1,6 +1,6 @@
 /** A member's machine and its repaired edits, dated by this node's clock. Those of this node itself are read now. */
 
-import type { JudgedMember } from '../../fleet/index.ts';
+import type { JudgedMember } from '../../deploy/rules.ts';
 import type { MemberApp, MemberMachine } from '../../operator/fleet-control.ts';
 import {
   formatTimestamp,

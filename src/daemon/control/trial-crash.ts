@@ -1,7 +1,7 @@
 /** Holds back the first values of a program that has crashed in a trial. */
 import { type GroveSystem, whenStoreFails } from '../../../actors/index.ts';
 import { trialName } from '../../../machines/index.ts';
-import { setbacksMax, watchedWave } from '../../fleet/index.ts';
+import { setbacksMax, watchedWave } from '../../deploy/rules.ts';
 import type { NodeStore } from '../../store/index.ts';
 import type { StartHold } from '../library/start-wait.ts';
 

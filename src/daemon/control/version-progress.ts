@@ -1,7 +1,7 @@
 /** How the change of one version stands on the members, for a command that waits. */
 import { verdictsOf } from '../../../actors/index.ts';
-import { followedBy } from '../../apps/index.ts';
-import { type GroveNow, judgeChange, judgeRetry } from '../../fleet/index.ts';
+import { followedBy } from '../../deploy/apps/index.ts';
+import { type GroveNow, judgeChange, judgeRetry } from '../../deploy/rules.ts';
 import type { ChangeControl } from '../../operator/change-control.ts';
 import { payloadView, placeKey, placeOf, retryOf, usesApps } from '../../protocol/index.ts';
 import type { HistoryChange, Payload, Place } from '../../protocol/types.ts';

@@ -5,7 +5,7 @@
  * would replace a live member. Not every `'false'` can be converted, because that is also a valid value of a param. So this file lists
  * the names of all flags, and converts only those. The list is typed by the commands, and the compiler asks for the row of a new flag.
  */
-import type { AppAsk } from '../../apps/rules/app-types.ts';
+import type { AppAsk } from '../../deploy/apps/rules/app-types.ts';
 import type { GroveCommand } from '../../operator/index.ts';
 
 /** The names of the fields of type boolean, at any depth. */

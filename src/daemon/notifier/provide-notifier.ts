@@ -2,13 +2,14 @@
 
 import type { ActorRefFrom } from 'xstate';
 import { callbackActor, whenStoreFails } from '../../../actors/index.ts';
-import { notifierDelays, notifierMachine, sendFrom } from '../../../machines/index.ts';
-import type { NewsLooked, PostEnded } from '../../../machines/notifier/notifier-machine.ts';
+import { sendFrom } from '../../../machines/index.ts';
+import { graceSecondsDefault } from '../../deploy/rules.ts';
 import { hashOf } from '../../files/index.ts';
-import { graceSecondsDefault } from '../../fleet/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
 import { type DeskParts, NewsDesk, storedNotes } from './news-desk.ts';
+import type { NewsLooked, PostEnded } from './notifier-machine.ts';
+import { notifierDelays, notifierMachine } from './notifier-machine.ts';
 import { postMessage } from './post-message.ts';
 
 export interface NotifyOptions {

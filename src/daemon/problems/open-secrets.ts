@@ -1,5 +1,5 @@
 /** Files with a secret that every user can read. An earlier release wrote them, or somebody has opened them since. */
-import { isOpen, modeInSeal, readMadeFrom } from '../../apps/index.ts';
+import { isOpen, modeInSeal, readMadeFrom } from '../../deploy/apps/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../../store/index.ts';

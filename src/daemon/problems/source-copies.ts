@@ -1,6 +1,6 @@
 /** The sources that this node should hold for others and lacks, and those of which only the leader has a copy. */
 import { fetchTroubleOf } from '../../../actors/index.ts';
-import { assignedDefinition } from '../../apps/index.ts';
+import { assignedDefinition } from '../../deploy/apps/index.ts';
 import type { Advice, Problem } from '../../operator/index.ts';
 import { appOfParam, appValues, problemOf, unheldSources } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';

@@ -4,7 +4,7 @@
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { signalQuietly, systemCalls } from '../../apps/index.ts';
+import { signalQuietly, systemCalls } from '../../deploy/apps/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import type { NodeLog } from '../log.ts';
 

@@ -1,8 +1,13 @@
 /** The methods `/apps/…`, `/grove/map`, `/grove/unmap` and `/grove/mappings`. */
 
-import { definitionDoubts, definitionToJson, parseDefinitionFile, resolveApp } from '../../apps/index.ts';
-import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
-import { withKnownFields } from '../../apps/rules/index.ts';
+import {
+  definitionDoubts,
+  definitionToJson,
+  parseDefinitionFile,
+  resolveApp,
+} from '../../deploy/apps/index.ts';
+import type { AppAsk, AppDefinition } from '../../deploy/apps/rules/app-types.ts';
+import { withKnownFields } from '../../deploy/apps/rules/index.ts';
 import { guarded, memberLabelName, unacceptedGuards } from '../../protocol/index.ts';
 import type { Refusal, Result } from '../../protocol/types.ts';
 import { didYouMeanInstead } from '../../text/index.ts';

@@ -1,5 +1,5 @@
 /** `/grove/export` and `/grove/apply-file`: the params file for clients that cannot read or write one themselves, such as the page. */
-import { isWholeDefinition } from '../../apps/index.ts';
+import { isWholeDefinition } from '../../deploy/apps/index.ts';
 import { withAllTried } from '../../protocol/index.ts';
 import type { Result } from '../../protocol/types.ts';
 import {

@@ -1,6 +1,6 @@
 /** What a change does that its operator may not expect: values that change with a group, new names that no app follows, and empty values. */
 
-import { followedBy } from '../../apps/index.ts';
+import { followedBy } from '../../deploy/apps/index.ts';
 import {
   allValues,
   changedNames,

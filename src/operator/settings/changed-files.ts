@@ -1,5 +1,5 @@
 /** Names the carried files that a change of an app's release changes. The definitions have only the hashes of their lists. */
-import { fileChangeLines, fileChanges, type ObjectRef, pinsIn, readManifest } from '../../fleet/index.ts';
+import { fileChangeLines, fileChanges, type ObjectRef, pinsIn, readManifest } from '../../deploy/rules.ts';
 import { comparedValue } from '../../protocol/index.ts';
 import type { HistoryChange } from '../../protocol/types.ts';
 import type { Caller } from '../change.ts';

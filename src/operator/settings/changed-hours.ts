@@ -1,6 +1,6 @@
 /** Guards the hours of maintenance windows that a change sets, and says how they were read. Hours that stay as they are stop no job. */
-import { hoursAdvice, readKnownHours, windowOfApp } from '../../apps/index.ts';
-import { hoursText } from '../../apps/rules/index.ts';
+import { hoursAdvice, readKnownHours, windowOfApp } from '../../deploy/apps/index.ts';
+import { hoursText } from '../../deploy/apps/rules/index.ts';
 import {
   allValues,
   appValues,

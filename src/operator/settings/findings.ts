@@ -12,8 +12,8 @@ import {
   findingOf,
   type MembersProblem,
   uncheckedFinding,
-} from '../../apps/index.ts';
-import type { Finding } from '../../apps/rules/index.ts';
+} from '../../deploy/apps/index.ts';
+import type { Finding } from '../../deploy/apps/rules/index.ts';
 import {
   appOfParam,
   changedNames,

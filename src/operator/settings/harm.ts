@@ -4,8 +4,8 @@
  * They compare what each member has before and after, so they hold for every way to publish: a value, a file, a group, a way back.
  * What must always hold: only harm that this change causes is a guard. A mistake that is in force already must not stop other work.
  */
-import { assignedDefinition } from '../../apps/index.ts';
-import { appSignersName, type Finding } from '../../apps/rules/index.ts';
+import { assignedDefinition } from '../../deploy/apps/index.ts';
+import { appSignersName, type Finding } from '../../deploy/apps/rules/index.ts';
 import {
   type Accepting,
   accepts,

@@ -6,7 +6,7 @@
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
 
-import { renameBetween } from '../../fleet/index.ts';
+import { renameBetween } from '../../deploy/rules.ts';
 import {
   byPlace,
   describePlace,

@@ -4,7 +4,7 @@
  * values.
  */
 
-import type { AppRow, MappingRow } from '../../ports/index.ts';
+import type { AppRow, MappingRow } from '../../deploy/ports.ts';
 import { isWrongValue } from '../plan/app-instructions.ts';
 import { serviceApp } from '../plan/service-instructions.ts';
 import type { ParamValues } from '../world/programs.ts';

@@ -2,7 +2,7 @@
  * Checks that an app with `confirm` which has no change under way is whole: all its files and its last command have the
  * same value, and that value was not refused or undone. It holds while the node is dead too.
  */
-import { isUnderWay } from '../../apps/rules/index.ts';
+import { isUnderWay } from '../../deploy/apps/rules/index.ts';
 import { guardedFilesOf, isWrongValue } from '../plan/app-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';

@@ -3,8 +3,8 @@
  * Its command stops the service and starts it on those files, so the service is down after a failed command.
  */
 import * as z from 'zod';
-import { type AppDefinition, afterRestore } from '../../apps/rules/index.ts';
-import type { HookRun } from '../../ports/index.ts';
+import { type AppDefinition, afterRestore } from '../../deploy/apps/rules/index.ts';
+import type { HookRun } from '../../deploy/ports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 

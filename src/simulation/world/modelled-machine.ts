@@ -5,7 +5,7 @@
  * knows nothing of those records. Commands install packages, which reach the disk only with a flush or after half a minute. systemd keeps
  * the unit that it has loaded until it is reloaded. The process keeps what it read at its start. Nothing here follows a file by itself.
  */
-import type { HookRun } from '../../ports/index.ts';
+import type { HookRun } from '../../deploy/ports.ts';
 import { shopSettingsFiles, shopUnitFile } from './shop-app.ts';
 import type { SimulatedFiles } from './simulated-files.ts';
 import { type DiskTimers, writeBackMs } from './unflushed-writes.ts';

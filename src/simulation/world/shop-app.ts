@@ -2,7 +2,7 @@
  * The signed app that runs on a modelled machine. Each of its values takes another way to the running process: `mode` through
  * the unit file, `release` through a package that `on_change` installs, and `banner` through a config file.
  */
-import type { AppDefinition } from '../../apps/rules/index.ts';
+import type { AppDefinition } from '../../deploy/apps/rules/index.ts';
 
 export const shopApp = 'shop';
 export const shopUnitFile = '/etc/systemd/system/shop.service';

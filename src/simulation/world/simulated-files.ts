@@ -1,5 +1,5 @@
 /** The files that apps write on a simulated machine, and their journal. Both are flushed, so they outlive a power cut. */
-import { debianArchitecture } from '../../apps/rules/index.ts';
+import { debianArchitecture } from '../../deploy/apps/rules/index.ts';
 
 import type {
   CopiesRecord,
@@ -7,7 +7,7 @@ import type {
   JournalEntry,
   LedgerFile,
   RenderRequest,
-} from '../../ports/index.ts';
+} from '../../deploy/ports.ts';
 import type { SimulatedBlocks } from './simulated-blocks.ts';
 
 export interface SimulatedFile extends FileContent {

@@ -3,8 +3,8 @@
  * one and answers after the time and with the result that a test sets.
  */
 
-import { createAppChanges } from '../../apps/changes/index.ts';
-import type { AppSignal } from '../../apps/rules/app-types.ts';
+import { createAppChanges } from '../../deploy/apps/changes/index.ts';
+import type { AppSignal } from '../../deploy/apps/rules/app-types.ts';
 import type {
   ActionOutcome,
   AppActions,
@@ -25,13 +25,11 @@ import type {
   RenderRequest,
   RenderResult,
   RestartRequest,
-  SecretBox,
-  SecretFailure,
-  SecretPlace,
   StageRequest,
   UnitRequest,
   UnitRunState,
-} from '../../ports/index.ts';
+} from '../../deploy/ports.ts';
+import type { SecretBox, SecretFailure, SecretPlace } from '../../ports/index.ts';
 import type { Result } from '../../protocol/types.ts';
 import type { ModelledMachine } from './modelled-machine.ts';
 import { type ParamValues, Programs } from './programs.ts';

@@ -7,6 +7,7 @@
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { canRecoverLost, hasOpenLoss, recoverLost } from '../../deploy/apps/store/lost-apps.ts';
 import { dropPageCache } from '../../files/index.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
@@ -26,7 +27,6 @@ import {
 import { deleteDamagedCopies } from './damaged-files.ts';
 import { accessError, isDenied, readError } from './file-access.ts';
 import { appsOfDamagedCopies } from './heal.ts';
-import { canRecoverLost, hasOpenLoss, recoverLost } from './lost-apps.ts';
 import { isHealable } from './node-record.ts';
 import { causeOf, type Opened, type Opening, openOrHeal } from './open-or-heal.ts';
 import { type MachineRecord, recordFiles, type StoredRecord } from './record-files.ts';

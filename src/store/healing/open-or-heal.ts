@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { hasOpenLoss } from '../../deploy/apps/store/lost-apps.ts';
 import type { StoreCondition } from '../../ports/store-care.ts';
 import { isError } from '../../protocol/index.ts';
 import { Connection } from '../database.ts';
@@ -19,7 +20,6 @@ import { deleteDamagedCopies, deleteUnusedDatabase, replaceDatabase } from './da
 import { accessError, readError } from './file-access.ts';
 import { heal } from './heal.ts';
 import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
-import { hasOpenLoss } from './lost-apps.ts';
 import { type HealableRecord, hasLocalState, isHealable, recordOf } from './node-record.ts';
 import type { StoredRecord } from './record-files.ts';
 import { type Reserve, withRewoundLog } from './reserve.ts';

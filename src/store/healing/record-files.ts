@@ -18,11 +18,11 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { shortHashOf } from '../../deploy/apps/store/recorded-apps.ts';
 import { hashOf, readBytesUpTo, syncDirectory } from '../../files/index.ts';
 import type { RecordedValue } from '../../ports/store-care.ts';
 import { StoreError, withRereads, wrapErrors } from '../store-error.ts';
 import { hasLocalState, type NodeRecord } from './node-record.ts';
-import { shortHashOf } from './recorded-apps.ts';
 
 export const recordFiles = ['record.1', 'record.2'] as const;
 

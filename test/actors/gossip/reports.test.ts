@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { GroveStore } from '../../../src/ports/index.ts';
 import { StoreError } from '../../../src/store/store-error.ts';
-import { appOf, create, map } from '../apps/app-fixture.ts';
+import { appOf, create, map } from '../../deploy/apps/actors/app-fixture.ts';
 import { lookAtCommits, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;

@@ -1,6 +1,6 @@
 /** What the leader and its members report about the progress of the newest version. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { appOf, create, map } from '../apps/app-fixture.ts';
+import { appOf, create, map } from '../../deploy/apps/actors/app-fixture.ts';
 import { HandMadePeer } from '../hand-made-peer.ts';
 import { adviceOf, problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 

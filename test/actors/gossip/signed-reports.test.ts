@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { encodeMessage, parseMessage, signReport } from '../../../src/protocol/index.ts';
 import type { Report } from '../../../src/protocol/types.ts';
-import { appOf, create, map } from '../apps/app-fixture.ts';
+import { appOf, create, map } from '../../deploy/apps/actors/app-fixture.ts';
 import { rollout, TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;

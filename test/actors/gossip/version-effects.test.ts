@@ -3,8 +3,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { effectReader } from '../../../src/daemon/control/version-effects.ts';
 import { changedNames, payloadView } from '../../../src/protocol/index.ts';
 import { ctl } from '../../cli/ctl.ts';
+import { appOf, create } from '../../deploy/apps/actors/app-fixture.ts';
 import { startNode } from '../../operator/fixture.ts';
-import { appOf, create } from '../apps/app-fixture.ts';
 import { rollout, TestGrove, type TestNode } from '../test-grove.ts';
 
 // g[verify store.scopes]

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { SettledRequest } from '../../../actors/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
-import { appOf, create, map } from '../apps/app-fixture.ts';
+import { appOf, create, map } from '../../deploy/apps/actors/app-fixture.ts';
 import { operator, TestGrove, type TestNode, until } from '../test-grove.ts';
 
 let grove: TestGrove;

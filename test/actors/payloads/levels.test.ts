@@ -2,7 +2,7 @@
 import { afterEach, expect, it } from 'vitest';
 import { readHistory } from '../../../src/daemon/control/read-history.ts';
 import { memberLabelName, signerOfSeed, signRecovery } from '../../../src/protocol/index.ts';
-import { appOf, create, map, paramOf, runsOf } from '../apps/app-fixture.ts';
+import { appOf, create, map, paramOf, runsOf } from '../../deploy/apps/actors/app-fixture.ts';
 import { TestGrove, type TestNode, until } from '../test-grove.ts';
 
 const grove = new TestGrove();

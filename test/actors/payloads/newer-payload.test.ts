@@ -1,6 +1,6 @@
 /** A grove in which a payload of a newer program is in force. */
 import { afterEach, expect, it } from 'vitest';
-import { appOf, create, map, paramValue } from '../apps/app-fixture.ts';
+import { appOf, create, map, paramValue } from '../../deploy/apps/actors/app-fixture.ts';
 import { forged, HandMadePeer } from '../hand-made-peer.ts';
 import { problemsOf, signerOf, TestGrove, type TestNode } from '../test-grove.ts';
 

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
 import { findProblems } from '../../../src/daemon/problems/problems.ts';
 import type { AppsControl } from '../../../src/operator/app-control.ts';
-import { appOf, create, map, paramOf } from '../../actors/apps/app-fixture.ts';
 import { operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
+import { appOf, create, map, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 
 let grove: TestGrove;
 let node: TestNode;

@@ -1,15 +1,15 @@
 /** A leader, one member in the group `staging` and three in `sites`, on the virtual clock. Each release of `shop` starts with its title. */
 import { cpSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
-import { assignedDefinition } from '../../../src/apps/index.ts';
+import { assignedDefinition } from '../../../src/deploy/apps/index.ts';
+import type { DefinitionVerifier } from '../../../src/deploy/ports.ts';
 import type { ParamsOf } from '../../../src/operator/contract/methods.ts';
 import { rollBack } from '../../../src/operator/settings/rollback.ts';
-import type { DefinitionVerifier } from '../../../src/ports/index.ts';
 import { assert, readSignedApp } from '../../../src/protocol/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
 import { SimulatedSigners } from '../../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
-import { makeSigningKey } from '../../apps/signing-key.ts';
+import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
 import { controlOf } from '../../operator/fixture.ts';
 
 export const places = { staging: [2], sites: [3, 4, 5] } as const;

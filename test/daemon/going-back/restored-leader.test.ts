@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import timers from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../../src/daemon/node.ts';
-import { temporaryDirectory } from '../../apps/fixture.ts';
-import { makeSigningKey } from '../../apps/signing-key.ts';
 import { ctl } from '../../cli/ctl.ts';
-import { ownUser } from '../../helper/helper-fixture.ts';
+import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
+import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
+import { ownUser } from '../../deploy/helper/helper-fixture.ts';
 import { withDatabase } from '../../support/migrated-database.ts';
 
 async function start(dataDir: string) {

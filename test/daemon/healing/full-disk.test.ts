@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, rmSync, statfsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { temporaryDirectory } from '../../apps/fixture.ts';
+import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
 import { canMount, mountSmallDisk } from '../../processes/small-disk.ts';
 import { codesOf, expectToFollow } from '../secret-nodes.ts';
 import { leaderAndSite, overwrite, pageBytes, snapshotOf, soon } from './site.ts';

@@ -16,7 +16,7 @@ import { describe, expect, it } from 'vitest';
 import { restore } from '../../../src/backup/index.ts';
 import { startNode } from '../../../src/daemon/node.ts';
 import { readRecord } from '../../../src/store/index.ts';
-import { temporaryDirectory } from '../../apps/fixture.ts';
+import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
 import {
   codesOf,
   expectToFollow,

@@ -14,13 +14,13 @@ import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
+import { shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
 import type { RecordedValue } from '../../../src/ports/store-care.ts';
 import { writeRecord } from '../../../src/store/healing/record-files.ts';
-import { shortHashOf } from '../../../src/store/healing/recorded-apps.ts';
 import { readRecord } from '../../../src/store/index.ts';
-import { temporaryDirectory } from '../../apps/fixture.ts';
-import { makeSigningKey } from '../../apps/signing-key.ts';
-import { ownUser } from '../../helper/helper-fixture.ts';
+import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
+import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
+import { ownUser } from '../../deploy/helper/helper-fixture.ts';
 import { withDatabase } from '../../support/migrated-database.ts';
 import { type OperatedNode, operatedNode, payloadOf } from '../secret-nodes.ts';
 

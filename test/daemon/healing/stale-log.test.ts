@@ -6,8 +6,8 @@ import { expect, it } from 'vitest';
 import { renewIdentity } from '../../../src/daemon/new-identity.ts';
 import { judgeLog } from '../../../src/store/healing/stale-log.ts';
 import { readRecord, recordFiles } from '../../../src/store/index.ts';
-import { temporaryDirectory } from '../../apps/fixture.ts';
 import { ctl } from '../../cli/ctl.ts';
+import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode, payloadOf } from '../secret-nodes.ts';
 import { overwrite, pageBytes } from './site.ts';
 

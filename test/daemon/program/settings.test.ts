@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { startProblem } from '../../../src/daemon/program/check-settings.ts';
 import { readConfiguration } from '../../../src/daemon/program/configuration.ts';
 import { describeSettings, settingRows } from '../../../src/daemon/settings-table.ts';
-import { temporaryDirectory } from '../../apps/fixture.ts';
+import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
 
 function read(file: string, ...argv: readonly string[]) {
   const dataDir = temporaryDirectory();

@@ -1,6 +1,6 @@
 /** The chart of an app, which may hear any event in any phase. */
-import type { AppEvent } from '../../../machines/apps/phase-machine.ts';
-import { phaseMachine } from '../../../machines/apps/phase-machine.ts';
+import type { AppEvent } from '../../../src/deploy/apps/machine/phase-machine.ts';
+import { phaseMachine } from '../../../src/deploy/apps/machine/phase-machine.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model } from '../model.ts';
 import { type AppMemory, arrows, judgePhase } from './app-oracle.ts';

@@ -3,9 +3,9 @@
  * during an operation and a hold; only a probation and a trial turn their result into a verdict; a failed health actor is replaced.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { HealthPace } from '../../../machines/apps/app-events.ts';
-import type { AppEvent } from '../../../machines/apps/phase-machine.ts';
-import type { AppPhase, PhaseEvent } from '../../../src/apps/rules/index.ts';
+import type { HealthPace } from '../../../src/deploy/apps/machine/app-events.ts';
+import type { AppEvent } from '../../../src/deploy/apps/machine/phase-machine.ts';
+import type { AppPhase, PhaseEvent } from '../../../src/deploy/apps/rules/index.ts';
 import { demand, type Happening, to } from '../model.ts';
 
 export interface AppMemory {

@@ -1,5 +1,5 @@
 /** The health actor, whose app may change the pace at any moment, and whose checker may give any answer that is due. */
-import { healthMachine } from '../../../machines/apps/health-machine.ts';
+import { healthMachine } from '../../../src/deploy/apps/machine/health-machine.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model } from '../model.ts';
 import { type HealthEvent, type HealthMemory, judgeHealth } from './health-oracle.ts';

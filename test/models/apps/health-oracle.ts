@@ -2,7 +2,12 @@
  * The oracle of the health actor, from the rules `report.health` and `retry.unhealthy`: one check runs at a time, of the kind that
  * the pace allows; checking never stops by mistake; and the app's actor receives the results that it acts on.
  */
-import type { CheckerToHealth, HealthPace, ToChecker, ToHealth } from '../../../machines/apps/app-events.ts';
+import type {
+  CheckerToHealth,
+  HealthPace,
+  ToChecker,
+  ToHealth,
+} from '../../../src/deploy/apps/machine/app-events.ts';
 import { demand, type Happening, to } from '../model.ts';
 
 export type HealthEvent = ToHealth | CheckerToHealth;

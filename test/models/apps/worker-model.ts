@@ -1,9 +1,19 @@
 /** The worker of one app in each possible state at start, with everything that operators, the grove and its commands can do. */
 import { assign, type EventFrom, enqueueActions } from 'xstate';
 import { actorOfNode, actuatorName } from '../../../machines/actor-of-node.ts';
-import type { AppAskKind, AppOperation, AppSeed, TimedPhase } from '../../../machines/apps/app-events.ts';
-import { workerMachine } from '../../../machines/apps/worker-machine.ts';
-import { deferWork, noteChangeFailed, noteRecorded, pauseMs } from '../../../machines/apps/worker-steps.ts';
+import type {
+  AppAskKind,
+  AppOperation,
+  AppSeed,
+  TimedPhase,
+} from '../../../src/deploy/apps/machine/app-events.ts';
+import { workerMachine } from '../../../src/deploy/apps/machine/worker-machine.ts';
+import {
+  deferWork,
+  noteChangeFailed,
+  noteRecorded,
+  pauseMs,
+} from '../../../src/deploy/apps/machine/worker-steps.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Moment, Possible } from '../model.ts';
 import { lives } from '../surroundings.ts';

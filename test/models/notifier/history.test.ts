@@ -5,8 +5,8 @@ import { createNodeControl } from '../../../src/daemon/control/node-control.ts';
 import { silentNodeLog } from '../../../src/daemon/log.ts';
 import { provideNotifier } from '../../../src/daemon/notifier/provide-notifier.ts';
 import { SeededRandom } from '../../../src/simulation/world/seeded-random.ts';
-import { appOf, create, paramOf } from '../../actors/apps/app-fixture.ts';
 import { TestGrove, type TestNode } from '../../actors/test-grove.ts';
+import { appOf, create, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 import { isLongRun } from '../../long-run.ts';
 import { graceMs, type Sight, stepMs, ToldModel } from './told-model.ts';
 

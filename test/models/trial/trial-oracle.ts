@@ -1,6 +1,6 @@
 /** What the leader may do with a trial, from the rules `trial.*`: which step it wants published, and what it tells operators. */
 import type { Publish, StandingTrial } from '../../../machines/events.ts';
-import type { ToTrial, TrialChanged, TrialInput } from '../../../machines/trial/trial-events.ts';
+import type { ToTrial, TrialChanged, TrialInput } from '../../../src/deploy/trials/machine/trial-events.ts';
 import { demand, type Happening, to } from '../model.ts';
 import { labelOf, lives } from '../surroundings.ts';
 

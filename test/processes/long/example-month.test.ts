@@ -9,7 +9,7 @@ import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } fro
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { makeSigningKey } from '../../apps/signing-key.ts';
+import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
 import { type CtlRun, createPlace, ctlProgram, type Daemon, deadlineMs, type Place } from '../support.ts';
 
 const patiently = { timeout: deadlineMs, interval: 500 };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { makeSigningKey } from '../../apps/signing-key.ts';
+import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
 import { createPlace, type Place } from '../support.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));

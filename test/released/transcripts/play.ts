@@ -5,7 +5,7 @@ import { userInfo } from 'node:os';
 import { expect, vi } from 'vitest';
 import type { CtlIo } from '../../../src/cli/index.ts';
 import { commandWords } from '../../../src/cli/words.ts';
-import { makeSigningKey } from '../../apps/signing-key.ts';
+import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
 import { type CtlRun, createPlace, type Daemon, deadlineMs } from '../../processes/support.ts';
 import { jsonFacts, textFacts } from './facts.ts';
 import { files, nodes } from './session.ts';

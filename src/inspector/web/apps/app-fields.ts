@@ -1,6 +1,6 @@
 /** Puts the state, the runs and the params of an app into words. */
 
-import { shownStep } from '../../../apps/rules/index.ts';
+import { shownStep } from '../../../deploy/apps/rules/index.ts';
 import type { App, ShownApp } from '../data/node.ts';
 
 const states: { readonly [State in App['state']]: { readonly word: string; readonly tone: string } } = {

@@ -1,7 +1,7 @@
 /** An app's definition as the text that `seedling-ctl apps apply` takes: creating an app from it, and changing one after a preview. */
 
 import { useState } from 'preact/hooks';
-import { appStateFields, paramStateFields } from '../../../apps/rules/index.ts';
+import { appStateFields, paramStateFields } from '../../../deploy/apps/rules/index.ts';
 import type { Json, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';

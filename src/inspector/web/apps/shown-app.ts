@@ -1,5 +1,5 @@
 /** Reads an app's definition and state for a component. */
-import { knownStateFields } from '../../../apps/rules/index.ts';
+import { knownStateFields } from '../../../deploy/apps/rules/index.ts';
 import type { ShownApp } from '../data/node.ts';
 import { query } from '../data/query.ts';
 

@@ -2,7 +2,7 @@
 import type { ResultOf } from '../../contract.ts';
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
-import { withoutHashes } from '../../../fleet/index.ts';
+import { withoutHashes } from '../../../deploy/rules.ts';
 import { comparedValue } from '../../../protocol/index.ts';
 import type { HistoryChange } from '../../contract.ts';
 import { ReleaseTitle } from '../fleet/releases.tsx';

@@ -1,5 +1,5 @@
 /** The lines in which two texts differ. */
-import { lineDiff } from '../../../apps/rules/index.ts';
+import { lineDiff } from '../../../deploy/apps/rules/index.ts';
 import { comparedValue } from '../../../protocol/index.ts';
 import { ScrollBox } from './scroll-box.tsx';
 

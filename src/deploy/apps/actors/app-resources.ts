@@ -1,0 +1,109 @@
+/** What the actors of a node's apps share. Values and the output of commands stay here, because events are visible on the page. */
+
+import type { AnyActorLogic, AnyActorRef } from 'xstate';
+import type { GroveLog, GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { LinkTable } from '../../../../actors/links/link-table.ts';
+import type { RequestActor } from '../../../protocol/types.ts';
+import { NodeSources } from '../../files/actors/node-sources.ts';
+import type { ChangeOutcome } from '../../ports.ts';
+import { Bystanders } from '../../trials/actors/bystanders.ts';
+import { HealthWatch } from '../../trials/actors/health-watch.ts';
+import { AppWindows } from '../../windows/actors/app-windows.ts';
+import type { AppSeed } from '../machine/app-events.ts';
+import type { AppAsk, AppFailure } from '../rules/index.ts';
+import { AppFetches } from './app-fetches.ts';
+import { ChangePace } from './change-pace.ts';
+import { FileWatch } from './file-watch.ts';
+import { HealthRecords } from './health-records.ts';
+import { LinkProbes } from './link-probes.ts';
+import { ServiceLogs } from './service-logs.ts';
+
+export interface KeptAsk {
+  readonly ask: AppAsk;
+  readonly actor: RequestActor;
+}
+
+/** Operator requests by id. The code that adds an entry also deletes it when the request is settled. */
+type AppAsks = Map<string, KeptAsk>;
+
+export interface OperationOutcome
+  extends Pick<
+    ChangeOutcome,
+    | 'checks'
+    | 'hasNewFiles'
+    | 'leftFiles'
+    | 'notices'
+    | 'overwritten'
+    | 'isPackageBroken'
+    | 'notUndone'
+    | 'restartNote'
+  > {
+  /** Null if the operation succeeded. */
+  readonly failure: AppFailure | null;
+  /** A file was left changed, or a command was begun. */
+  readonly isTouched: boolean;
+  readonly exitCode: number | null;
+  readonly signal: string | null;
+  readonly remarks: readonly string[];
+  readonly output: string;
+  readonly durationMs: number;
+  /** An operator cancelled the operation. */
+  readonly isCancelled: boolean;
+  /** A newer definition or a retry has ended this `prepare`. */
+  readonly isSuperseded?: boolean;
+  /** The link probe that caused an undo fails after it too. */
+  readonly isLinkDown?: boolean;
+}
+
+/** The outcomes of operations by operation id, until they are stored. */
+type OperationOutcomes = Map<number, OperationOutcome>;
+
+/** The actors that are replaced when an app is undone from the node's record instead of its database. */
+export type UndoActors = {
+  readonly [Name in
+    | 'changeApp'
+    | 'runOperation'
+    | 'recordOperation'
+    | 'recordVerdict'
+    | 'checker']: AnyActorLogic;
+};
+/** Makes a child of `parent` from the charts of an app and these actors. */
+export type CreateUndo = (parent: AnyActorRef, actors: UndoActors, seed: AppSeed) => AnyActorRef;
+
+export interface AppResources {
+  readonly asks: AppAsks;
+  readonly outcomes: OperationOutcomes;
+  readonly bystanders: Bystanders;
+  readonly fetches: AppFetches;
+  readonly files: FileWatch;
+  readonly health: HealthWatch;
+  readonly healthRecords: HealthRecords;
+  readonly serviceLogs: ServiceLogs;
+  readonly pace: ChangePace;
+  readonly probes: LinkProbes;
+  readonly windows: AppWindows;
+}
+
+export function createAppResources(
+  ports: GrovePorts,
+  log: GroveLog,
+  links: LinkTable,
+  sources = new NodeSources(ports, {}),
+): AppResources {
+  const pace = new ChangePace(ports);
+  const healthRecords = new HealthRecords();
+  const fetches = new AppFetches(ports, sources);
+  return {
+    healthRecords,
+    serviceLogs: new ServiceLogs({ ports, log }),
+    fetches,
+    asks: new Map(),
+    outcomes: new Map(),
+    bystanders: new Bystanders({ ports, log, healthRecords }),
+    files: new FileWatch({ ports, log, fetches }),
+    health: new HealthWatch({ ports, log, healthRecords }),
+    pace,
+    windows: new AppWindows(ports, log),
+    probes: new LinkProbes(ports, links),
+  };
+}

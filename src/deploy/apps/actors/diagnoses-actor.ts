@@ -1,0 +1,137 @@
+/**
+ * This node's part in diagnoses: it asks as the leader, forwards as a hub, and runs the command as the member.
+ * `src/protocol/wire/diagnosis.ts` has the four steps.
+ *
+ * What must always hold: a node takes each step of an exchange once, in order, signed by its author, and from its neighbour on the route. So
+ * no member can make a hub send anything that the leader did not ask for. The plain output is in no event, because the inspector shows events.
+ */
+
+import { callbackActor } from '../../../../actors/inbox.ts';
+import type { Needs } from '../../../../actors/node-resources.ts';
+import { noticesOf } from '../../../../actors/notice-board.ts';
+import type { Timer } from '../../../../actors/timers.ts';
+import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
+import type { DiagnosisAsked, DiagnosisHeard } from '../../../../machines/peer/peer-events.ts';
+import {
+  type DiagnosisMessage,
+  type DiagnosisOutcome,
+  type DiagnosisSubject,
+  diagnosisSteps,
+  exchangeKey,
+  isSignedByAuthor,
+  openDiagnosis,
+  pathOfStep,
+  sealDiagnosis,
+  signDiagnosis,
+  signOfLife,
+} from '../../../protocol/index.ts';
+import { diagnoseTimeoutMsMax } from '../rules/index.ts';
+import { type DiagnoseNeeds, DiagnoseRunner } from './diagnose-runner.ts';
+
+interface Exchange {
+  /** The step that this node sent or took last. */
+  readonly last: DiagnosisMessage;
+  readonly timer: Timer;
+}
+
+const exchangesMax = 64;
+const roundTripMs = 10_000;
+/** Time-out for the answer. Together with the challenge's round trip, it stays below the client's time-out of 90 s. */
+const answerMs = diagnoseTimeoutMsMax + 18_000;
+
+// g[impl diagnose.exchange]
+export function diagnosesActor(needs: DiagnoseNeeds & Needs<'diagnoses' | 'links', 'signer' | 'random'>) {
+  const { diagnoses, links } = needs;
+  const { signer, random, clock } = needs.ports;
+  return callbackActor<DiagnosisHeard | DiagnosisAsked, Record<never, never>>(
+    ({ receive, self, system, inbox }) => {
+      const runner = new DiagnoseRunner(needs, inbox);
+      const exchanges = new Map<string, Exchange>();
+
+      function settle(id: string, outcome: DiagnosisOutcome): void {
+        diagnoses.get(id)?.(outcome);
+        diagnoses.delete(id);
+      }
+
+      function ask(subject: DiagnosisSubject): void {
+        if (subject.route.length === 1) runner.run(subject, (result) => settle(subject.id, result));
+        else if (exchanges.size >= exchangesMax) settle(subject.id, { ok: false, reason: 'busy' });
+        else send(signDiagnosis(subject, 'open', '', signer));
+      }
+
+      function isExpected({ linkId, message }: DiagnosisHeard): boolean {
+        const { standing, revoked } = noticesOf(system).supervisor;
+        if (standing === null || revoked || message.route[0] !== standing.leaderFingerprint) return false;
+        const sender = neighbourOf(message, -1);
+        if (sender === undefined || sender !== links.get(linkId)?.fingerprint) return false;
+        const last = exchanges.get(exchangeKey(message))?.last;
+        const isNext =
+          last === undefined
+            ? message.step === 'open' && exchanges.size < exchangesMax
+            : message.step === diagnosisSteps[diagnosisSteps.indexOf(last.step) + 1];
+        return (
+          isNext &&
+          (message.step !== 'run' || message.body === last?.body) &&
+          isSignedByAuthor(message, signer)
+        );
+      }
+
+      /** Handles a message whose destination is this node. */
+      function take(message: DiagnosisMessage): void {
+        const reply = (step: DiagnosisMessage['step'], body: string) =>
+          send(signDiagnosis(message, step, body, signer));
+        note(message);
+        // The exchange still goes on to its end, so that no node on the route keeps it.
+        if (message.step === 'challenge' && message.app === signOfLife)
+          settle(message.id, { ok: false, reason: 'no-app' });
+        if (message.step === 'open') reply('challenge', random.uuid());
+        else if (message.step === 'challenge') reply('run', message.body);
+        else if (message.step === 'run')
+          runner.run(message, (result) =>
+            reply('answer', sealDiagnosis(result, message, signer.sealing ?? random.bytes(32))),
+          );
+        else settle(message.id, openDiagnosis(message, signer) ?? { ok: false, reason: 'lost' });
+      }
+
+      /** Without a link the message is lost, and the leader's timer ends the exchange. */
+      function send(message: DiagnosisMessage): void {
+        note(message);
+        const next = neighbourOf(message, 1);
+        const link = Object.values(noticesOf(system).links.links).find(
+          ({ fingerprint, greetedAt, retiring }) => fingerprint === next && greetedAt !== null && !retiring,
+        );
+        if (link !== undefined) sendFrom(self, wireOfLink(system, link.linkId), message);
+      }
+
+      function note(last: DiagnosisMessage): void {
+        const key = exchangeKey(last);
+        exchanges.get(key)?.timer.clear();
+        exchanges.delete(key);
+        if (last.step === 'answer') return;
+        const timer = inbox.timer(clock, 'exchange.due');
+        exchanges.set(key, { last, timer });
+        timer.set(last.step === 'open' ? roundTripMs : answerMs, () => {
+          exchanges.delete(key);
+          settle(last.id, { ok: false, reason: last.step === 'open' ? 'silent' : 'lost' });
+        });
+      }
+
+      /** The previous or next hop on the message's route. */
+      function neighbourOf(message: DiagnosisMessage, offset: -1 | 1): string | undefined {
+        const path = pathOfStep(message);
+        return path[path.indexOf(signer.fingerprint) + offset];
+      }
+
+      receive((event) => {
+        if (event.type === 'diagnosis.asked') return ask(event);
+        if (!isExpected(event)) return;
+        if (neighbourOf(event.message, 1) === undefined) take(event.message);
+        else send(event.message);
+      });
+      return () => {
+        runner.cancel();
+        for (const id of diagnoses.keys()) settle(id, { ok: false, reason: 'busy' });
+      };
+    },
+  );
+}

@@ -1,0 +1,44 @@
+/**
+ * The secrets that a diagnosis hides: those that this member's apps follow, await or once had. The grove's other secrets stay out,
+ * because the marks in the output would let a key that only publishes test guesses at them.
+ */
+
+import type { GrovePorts } from '../../../../actors/grove-ports.ts';
+import { isParamKind, isSecretKind } from '../../../protocol/index.ts';
+import type { AppDefinition } from '../rules/index.ts';
+import { isSecret, knownSecrets, openSecrets, readApp } from './app-values.ts';
+import { groveValueOf } from './grove-value.ts';
+
+type SecretNeeds = { readonly ports: Pick<GrovePorts, 'store' | 'secrets' | 'signer'> };
+
+// g[impl diagnose.hidden]
+export function memberSecrets(needs: SecretNeeds): readonly string[] {
+  const { apps } = needs.ports.store;
+  const ofApps = apps.apps().flatMap((row) => {
+    const held = readApp(needs, row);
+    const follows = held.mappings.map(({ appParam, groveParam }) => [appParam, groveParam] as const);
+    return [...knownSecrets(needs, held), ...publishedSecrets(needs, row.definition, follows)];
+  });
+  const ofWaitingDefinitions = apps.assignments
+    .all()
+    .flatMap((one) =>
+      one.is === 'accepted'
+        ? publishedSecrets(needs, one.definition, Object.entries(one.definition.follow ?? {}))
+        : [],
+    );
+  return [...new Set([...ofApps, ...ofWaitingDefinitions, ...openSecrets(needs, apps.formerSecrets())])];
+}
+
+/** The grove's newest values, which an app that is held or waits for its window has not taken. */
+function publishedSecrets(
+  needs: SecretNeeds,
+  definition: AppDefinition,
+  follows: readonly (readonly [appParam: string, groveParam: string])[],
+): readonly string[] {
+  return follows.flatMap(([appParam, groveParam]) => {
+    const row = needs.ports.store.apps.groveParam(groveParam);
+    if (row === null) return [];
+    const isHidden = isSecret(definition, appParam) || (isParamKind(row.kind) && isSecretKind(row.kind));
+    return isHidden ? [groveValueOf(needs, row).value] : [];
+  });
+}

@@ -1,0 +1,54 @@
+/**
+ * Gives an undone app one more try when another app of the node has put the same value in force: a client fails with a new
+ * password until its database has taken that password too. The try is noted durably, because the app may be busy with its undo.
+ */
+import type { AnyActorRef } from 'xstate';
+import type { Needs } from '../../../../actors/node-resources.ts';
+import type { GroveEvent } from '../../../../machines/grove-events.ts';
+import { actorOfApp, sendFrom } from '../../../../machines/index.ts';
+import type { AppRow } from '../../ports.ts';
+import type { AppWork } from '../machine/app-events.ts';
+import { afterOtherAppPassed, isAbout } from '../rules/index.ts';
+import { storedApp } from './app-values.ts';
+
+type TryNeeds = Needs<never, 'store'>;
+
+// g[impl change.second-try]
+/** `events`: those of a step that an app has just stored. */
+export function grantSecondTries(
+  { ports }: TryNeeds,
+  self: AnyActorRef,
+  events: readonly GroveEvent[],
+): void {
+  const { store } = ports;
+  const applied = events.filter((event) => event.type === 'grove.param-applied');
+  if (applied.length === 0 || store.apps.appsCount() === 1) return;
+  const undone = store.apps
+    .safety()
+    .flatMap((one) => (one.undone !== null || one.isUndoing ? [one.app] : []));
+  for (const app of undone) {
+    const { generation, revision, toldGeneration: appliedGeneration, triedParams } = storedApp(ports, app);
+    const undelivered = store.apps.values(app).filter((value) => value.generation > appliedGeneration);
+    const isShared = store.apps
+      .mappingsOf(app)
+      .filter(({ appParam }) => undelivered.some(({ name }) => name === appParam))
+      .some(({ groveParam, appliedSeq }) =>
+        applied.some(({ grove_param, seq }) => grove_param === groveParam && seq >= (appliedSeq ?? 0)),
+      );
+    // The undo of a tried value ends its trial.
+    if (!isShared || triedParams.length > 0) continue;
+    const others = (store.notes().secondTries ?? []).filter(
+      (one) => one.app !== app && undone.includes(one.app),
+    );
+    store.keepNotes({ secondTries: [...others, { app, generation, revision }] });
+    sendFrom(self, actorOfApp(self.system, app), { type: 'app.work', params: [] } satisfies AppWork);
+  }
+}
+
+/** The app's row for its next decision, with a granted second try applied. */
+export function withSecondTry({ ports }: TryNeeds, row: AppRow): AppRow {
+  const isGranted =
+    row.phase.is === 'undone' &&
+    ports.store.notes().secondTries?.some((one) => one.app === row.definition.name && isAbout(one, row));
+  return isGranted ? { ...row, phase: afterOtherAppPassed(row) } : row;
+}

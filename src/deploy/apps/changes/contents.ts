@@ -1,0 +1,51 @@
+/** Compares contents, whether they are bytes in memory or the hashes of blocks. */
+
+import type { AppContent } from '../../ports.ts';
+import { blockBytes } from '../../rules.ts';
+import { contentDigest } from '../rules/index.ts';
+
+export function hasSameBytes(one: AppContent, other: AppContent): boolean {
+  if ('bytes' in one && 'bytes' in other)
+    return (
+      one.bytes.length === other.bytes.length && one.bytes.every((byte, index) => byte === other.bytes[index])
+    );
+  return linkOf(one) === linkOf(other) && hashesOf(one).join() === hashesOf(other).join();
+}
+
+export function differenceOfCopy(
+  found: AppContent,
+  wanted: AppContent,
+): 'content' | 'mode' | 'owner or group' | null {
+  if (!hasSameBytes(found, wanted)) return 'content';
+  if (found.mode !== wanted.mode && linkOf(wanted) === undefined) return 'mode';
+  const { uid = found.uid, gid = found.gid } = wanted;
+  return uid === found.uid && gid === found.gid ? null : 'owner or group';
+}
+
+/** The file mode that the seal records. FAT ignores `chmod`, so there it can differ from the requested mode. */
+export function modeInSeal(seal: string | undefined): number | undefined {
+  const mode = seal?.split(' ')[4];
+  return mode === undefined ? undefined : Number(mode) & 0o7777;
+}
+
+/** For the ledger. A file of up to one block has the same digest in both forms. */
+export function digestOf(content: AppContent): string {
+  if ('bytes' in content) return contentDigest(content.bytes);
+  if (content.link !== undefined) return `link ${content.link}`;
+  const [first = contentDigest(new Uint8Array()), second] = content.blocks;
+  return second === undefined
+    ? first
+    : `blocks ${contentDigest(new TextEncoder().encode(content.blocks.join()))}`;
+}
+
+/** The text of a symbolic link. */
+export function linkOf(content: AppContent | null | undefined): string | undefined {
+  return content != null && 'link' in content ? content.link : undefined;
+}
+
+function hashesOf(content: AppContent): readonly string[] {
+  if ('blocks' in content) return content.blocks;
+  return Array.from({ length: Math.ceil(content.bytes.length / blockBytes) }, (_, index) =>
+    contentDigest(content.bytes.subarray(index * blockBytes, (index + 1) * blockBytes)),
+  );
+}

@@ -1,0 +1,56 @@
+/** The paths that decide what an app's commands do, and which no other user may therefore change. */
+import { accessSync, constants, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import {
+  type AppCommand,
+  type AppDefinition,
+  commandsOf,
+  scriptWords,
+  searchPathDefault,
+  trustedFilesOf,
+} from '../rules/index.ts';
+
+/** The paths that the app's own user relies on. `searched` is the `PATH` of commands. */
+export function commandPaths(definition: AppDefinition, searched?: string): readonly string[] {
+  const own = commandsOf(definition).filter(([, { user = definition.user }]) => user === definition.user);
+  return [...trustedFilesOf(definition), ...own.flatMap(([, command]) => pathsOfCommand(command, searched))];
+}
+
+/** The program, the places that are searched before it is found, its directory, and the script of an interpreter. */
+export function pathsOfCommand(command: AppCommand, searched?: string): readonly string[] {
+  const { working_directory } = command;
+  const [program = ''] = command.command;
+  const places = program.includes('/')
+    ? [program]
+    : (searched || searchPathDefault)
+        .split(':')
+        .map((directory) => resolve(working_directory ?? '/', directory, program));
+  const found = places.findIndex(isProgram);
+  const words = scriptWords(command);
+  const [first] = words;
+  const script = resolve(working_directory ?? '/', first ?? '');
+  return [
+    ...(found === -1 ? places : places.slice(0, found + 1)),
+    ...(working_directory === null ? [] : [working_directory]),
+    ...(first !== undefined && (first.startsWith('/') || isThere(script)) ? [script] : []),
+    ...words.filter((word) => word.startsWith('/') && isFile(word)),
+  ];
+}
+
+function isFile(path: string): boolean {
+  return isThere(path) && statSync(path).isFile();
+}
+
+function isProgram(path: string): boolean {
+  return isThere(path, constants.X_OK) && !statSync(path).isDirectory();
+}
+
+function isThere(path: string, access: number = constants.F_OK): boolean {
+  try {
+    accessSync(path, access);
+    return true;
+  } catch {
+    // Missing, or a word that is no path.
+    return false;
+  }
+}

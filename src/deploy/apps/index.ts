@@ -1,0 +1,93 @@
+/** Runs local apps: their commands, rendered files, signals, restarts and secrets. */
+
+export { namedZone, systemTimeZone } from '../windows/time-zones.ts';
+export {
+  hoursAdvice,
+  readKnownHours,
+  splitSecretProblems,
+  windowProblems,
+} from '../windows/window-problems.ts';
+export type { ClosableChanges } from './changes/index.ts';
+export { modeInSeal } from './changes/index.ts';
+export {
+  appSignersBytesMax,
+  appSignersPath,
+  listRefusal,
+  listWrittenBy,
+  mayWriteList,
+  readAppSigners,
+  writtenListProblem,
+} from './definitions/app-signers.ts';
+export { assignedDefinition, followedBy, windowOfApp } from './definitions/assigned-definitions.ts';
+export {
+  type CheckedApps,
+  type CheckOptions,
+  checkApps,
+  checkInSteps,
+  findingOf,
+  type MembersProblem,
+  uncheckedFinding,
+} from './definitions/check-apps.ts';
+export { pathsOfCommand } from './definitions/command-paths.ts';
+export {
+  dataLosses,
+  dataWarnings,
+  droppedKeepWarnings,
+  keepDoubts,
+  ownerWarnings,
+} from './definitions/data-warnings.ts';
+export { definitionDoubts } from './definitions/definition-doubts.ts';
+export { nameField } from './definitions/definition-fields.ts';
+export {
+  type DefinitionFile,
+  isWholeDefinition,
+  parseDefinitionFile,
+} from './definitions/definition-file.ts';
+export { definitionJsonSchema } from './definitions/definition-json-schema.ts';
+export { definitionNotes, mergeMarker, sourceModeNotes } from './definitions/definition-notes.ts';
+export {
+  appDefinitionSchema,
+  definitionSchemas,
+  definitionToJson,
+} from './definitions/definition-schema.ts';
+export { type ResolvedApp, resolveApp } from './definitions/resolve-app.ts';
+export {
+  checkAppValue,
+  isUnchangedSince,
+  nameProblem,
+  readSignableApp,
+  type SignableApp,
+  signedDefinitionProblem,
+  withPins,
+} from './definitions/signed-definition.ts';
+export {
+  fingerprintOfKeyFile,
+  signAppText,
+  verifySignedApp,
+} from './definitions/ssh-signatures.ts';
+export {
+  renderTemplate,
+  templateProblem,
+} from './definitions/template.ts';
+export { jinjaBlock } from './definitions/template-doubts.ts';
+export {
+  anchorTemplates,
+  rewriteTemplateFiles,
+  templateFileDoubts,
+  templateNameNotes,
+} from './definitions/template-files.ts';
+export { type Failed, failed } from './host/action-failure.ts';
+export { createAppActions } from './host/app-actions.ts';
+export { withoutLinks } from './host/copies-directory.ts';
+export { type CopyAccess, ownCopies, type WantedCopy } from './host/copy-file.ts';
+export { awaitFileAnswer, followPulse, hasPulse, pulseMs, startPulse } from './host/file-pulse.ts';
+export { createHookRunner } from './host/hook-runner.ts';
+export { openAppChanges, openLedger } from './host/journal-directory.ts';
+export { KeptFiles, markOf } from './host/kept-files.ts';
+export { killLeftovers, runsCommand, signalQuietly } from './host/leftover-processes.ts';
+export { proxyVariables } from './host/proxy-variables.ts';
+export { comparedTexts, readMadeFrom } from './host/render-file.ts';
+export { isOpen, ownFiles, type TargetFiles, type WantedFile } from './host/replace-file.ts';
+export { pathsOf, sharesAmong, waitForShares } from './host/shares.ts';
+export { systemCalls } from './host/system-calls.ts';
+export { watchFiles } from './host/watch-files.ts';

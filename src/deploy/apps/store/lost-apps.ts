@@ -1,0 +1,134 @@
+/**
+ * Apps and values that a record of 0.4.0 cannot restore. That record has only the digest of a local app's definition, and only the hash of
+ * each value beyond 64 KiB. A node heals from one when the damage comes with the reboot of its upgrade, and may have healed before.
+ *
+ * The missing parts are looked for in the damaged database, and later in its copies: a disk may deliver tomorrow what it refuses
+ * today. What must always hold: a part is taken only if it has the recorded hash, and a missing part is reported as lost.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { GroveStore } from '../../../ports/store.ts';
+import type { Healing, RecordedApp } from '../../../ports/store-care.ts';
+import { isParamKind, isSecretKind, type LostPart } from '../../../protocol/index.ts';
+import type { AppStore } from '../ports/app-store.ts';
+import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
+
+/** Adds what the record lacks from the rows of a damaged database. */
+export function completedFrom(saved: AppStore, record: RecordedApps): Required<RecordedApps> {
+  const found = withoutDefinition(record).flatMap(({ name, digest }) => {
+    const definition = saved.app(name)?.definition;
+    return definition !== undefined && digestOf(definition) === digest ? [definition] : [];
+  });
+  const apps = record.apps.map((app) => ({
+    ...app,
+    values: app.values.map(({ kept, ...value }) => ({
+      ...value,
+      kept: typeof kept === 'string' ? (savedValue(saved, app.name, value.name, kept) ?? kept) : kept,
+    })),
+  }));
+  return { apps, definitions: [...(record.definitions ?? []), ...found] };
+}
+
+/** Adds what `restored` lacks to a healing. An earlier loss stays named, and keeps its id and its dismissal unless more is lost. */
+export function withLosses(healing: Healing, earlier: Healing | null, restored: RecordedApps): Healing {
+  const apps = withoutDefinition(restored).map(({ name }) => ({ app: name }));
+  const values = restored.apps.flatMap(({ name: app, values }) =>
+    values.flatMap(({ name: param, isOwn, kept }) =>
+      isOwn && typeof kept === 'string' ? [{ part: { app, param }, hash: kept }] : [],
+    ),
+  );
+  const parts = [...apps, ...values.map(({ part }) => part), ...(earlier?.lost ?? [])];
+  const lost = [...new Map(parts.map((part) => [keyOf(part), part])).values()];
+  if (lost.length === 0) return healing;
+  // Keep the earlier incident only if no value is lost now: a value that it lists may have been set and lost again.
+  if (values.length === 0 && lost.length === earlier?.lost.length) return { ...earlier, at: healing.at };
+  const hashes = Object.fromEntries(values.map(({ part, hash }) => [keyOf(part), hash]));
+  return { ...healing, lost, hashes: { ...earlier?.hashes, ...hashes } };
+}
+
+/** Removes a restored app from the lost parts. Otherwise its loss would be reported again when an operator removes the app. */
+export function withoutLostApp(healing: Healing, name: string): Healing {
+  return { ...healing, lost: healing.lost.filter(({ app, param }) => app !== name || param !== undefined) };
+}
+
+/** Stands in for a followed value of which the record has only the hash. Null when the grove has no plain value for it. */
+export function followedValue(apps: AppStore, app: string, param: string) {
+  const mapping = apps.mappingsOf(app).find(({ appParam }) => appParam === param);
+  const row = mapping === undefined ? null : apps.groveParam(mapping.groveParam);
+  if (row === null || !isParamKind(row.kind) || isSecretKind(row.kind)) return null;
+  return { good: row.value, wanted: row.value };
+}
+
+/** Whether a healing lost data, and no operator has dismissed the loss. */
+export function hasOpenLoss(healing: Healing | null | undefined): healing is Healing {
+  return healing != null && healing.lost.length > 0 && healing.isDismissed !== true;
+}
+
+/** Whether a damaged database holds a lost app or value. `copies` is read lazily, and only while a loss is open. */
+export function canRecoverLost(store: GroveStore, copies: Iterable<AppStore>): boolean {
+  if (!hasOpenLoss(store.notes().healing)) return false;
+  for (const saved of copies) if (findLost(store, saved) !== null) return true;
+  return false;
+}
+
+// g[impl healing.tried-again]
+/** Call it before the actors start. `at`: now, RFC 3339 UTC. */
+export function recoverLost(store: GroveStore, copies: Iterable<AppStore>, at: string): void {
+  if (!hasOpenLoss(store.notes().healing)) return;
+  const { apps } = store;
+  for (const saved of copies) {
+    const found = findLost(store, saved);
+    if (found === null) continue;
+    for (const { app, param: name, wanted: value } of found.values) {
+      const row = apps.app(app);
+      // An app without a row gets the value when it is revived.
+      if (row === null) continue;
+      const plain = { map: null, told: false, progress: [], operation: null, durable: true };
+      apps.changeApp({ ...plain, app, at, generation: row.generation + 1, values: [{ name, value }] });
+    }
+    const back = new Set(found.values.map(keyOf));
+    const lost = found.healing.lost.filter((part) => !back.has(keyOf(part)));
+    store.keepNotes({ healing: { ...found.healing, lost }, lostApps: found.apps });
+    createLocalApps(apps, found, at);
+  }
+}
+
+/** The lost definitions and values that the damaged copy `saved` holds; null if it holds none. */
+function findLost(store: GroveStore, saved: AppStore) {
+  const { healing, lostApps } = store.notes();
+  if (!hasOpenLoss(healing)) return null;
+  const completed = completedFrom(saved, { apps: lostApps ?? [] });
+  const values = healing.lost.flatMap((part) => {
+    const [{ app, param }, hash] = [part, healing.hashes?.[keyOf(part)]];
+    if (param === undefined || hash === undefined || !isMissed(store.apps, saved, part)) return [];
+    const kept = savedValue(saved, app, param, hash);
+    return kept === null ? [] : [{ app, param, wanted: kept.wanted }];
+  });
+  return values.length + completed.definitions.length === 0 ? null : { healing, values, ...completed };
+}
+
+/** False once the param was set, unset or redefined since the loss. */
+function isMissed(apps: AppStore, saved: AppStore, { app, param }: LostPart): boolean {
+  if (apps.app(app) === null) return true;
+  const declaredIn = (source: AppStore) =>
+    source.app(app)?.definition.params.find(({ name }) => name === param);
+  return (
+    isDeepStrictEqual(declaredIn(apps), declaredIn(saved)) &&
+    !apps.values(app).some(({ name }) => name === param)
+  );
+}
+
+/** Null unless the rows have the value with this hash. */
+function savedValue(saved: AppStore, app: string, param: string, hash: string) {
+  const row = saved.app(app);
+  const kept = row && recordedApp(saved, row).values.find(({ name }) => name === param)?.kept;
+  return typeof kept === 'object' && shortHashOf(kept) === hash ? kept : null;
+}
+
+function withoutDefinition({ apps, definitions }: RecordedApps): readonly RecordedApp[] {
+  const defined = new Set(definitions?.map(({ name }) => name));
+  return apps.filter(({ name, isSigned }) => !isSigned && !defined.has(name));
+}
+
+function keyOf({ app, param = '' }: LostPart): string {
+  return `${app}/${param}`;
+}

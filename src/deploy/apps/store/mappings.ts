@@ -1,0 +1,244 @@
+/** `grove_param_mappings` and the row beside each: which app param follows which grove param, and how far it has come. */
+
+import type { ParamRow } from '../../../ports/store.ts';
+import { assert } from '../../../protocol/index.ts';
+import type { Connections, Writer } from '../../../store/database.ts';
+import { bytesToUuid } from '../../../store/encoding.ts';
+import type {
+  AppChange,
+  AppRedefinition,
+  AppStore,
+  MappingRow,
+  PendingMapping,
+  PendingNotice,
+} from '../ports/app-store.ts';
+import { mappingsMax } from '../rules/index.ts';
+
+type MappingReads =
+  | 'mappings'
+  | 'mappingsOf'
+  | 'mappingsCount'
+  | 'misfits'
+  | 'missingFollows'
+  | 'followedParams'
+  | 'checkedParams'
+  | 'requiredParams'
+  | 'unmap'
+  | 'pending'
+  | 'pendingOf'
+  | 'markMissed'
+  | 'groveId'
+  | 'groveParam';
+
+export interface MappingsTable extends Pick<AppStore, MappingReads> {
+  /** Part of a payload's transaction: mappings of these grove params wait for the change numbered `seq`. */
+  markChanged(names: readonly string[], seq: number): void;
+  /** Part of the transaction of a grove's first payload: signed apps give up the followed values that this grove lacks. */
+  markJoined(seq: number): void;
+  /** Called when the node leaves its grove. The mappings stay, with no progress in the next grove. */
+  clear(): void;
+}
+
+const mappingColumns = `app_name AS app, app_param_name AS appParam, grove_param_name AS groveParam,
+  applied_seq AS appliedSeq, pending_seq AS pendingSeq, misfit`;
+const joined = 'grove_param_mappings JOIN grove_mapping_progress USING (app_name, app_param_name)';
+
+const followable = '(SELECT * FROM grove_params UNION ALL SELECT * FROM grove_facts) AS followed';
+
+/** A column of what a mapping follows. For a join SQLite would copy both tables, whereas a subquery uses their keys. */
+function followedColumn(column: 'name' | 'version_seq'): string {
+  return `(SELECT followed.${column} FROM ${followable} WHERE followed.name = grove_param_name)`;
+}
+
+// g[impl healing.followed-values]
+/** `verified` gives a param as it was projected from the payload. Without it the rows on the disk are believed. */
+export function mappingsTable(
+  { durable }: Connections,
+  verified?: (name: string) => ParamRow | undefined,
+): MappingsTable {
+  const remove = durable.prepare(
+    'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?',
+  );
+  const clear = durable.prepare(
+    'UPDATE grove_mapping_progress SET applied_seq = NULL, pending_seq = NULL, misfit = NULL',
+  );
+  const clearVersions = durable.prepare('UPDATE apps SET runs_seq = NULL, good_seq = NULL');
+  const changedAt = followedColumn('version_seq');
+  const missed = durable.prepare(
+    `UPDATE grove_mapping_progress SET pending_seq = (
+       SELECT coalesce(${changedAt}, current_seq)
+       FROM grove_membership, grove_param_mappings AS mapping
+       WHERE mapping.app_name = grove_mapping_progress.app_name
+         AND mapping.app_param_name = grove_mapping_progress.app_param_name)
+     WHERE pending_seq IS NULL AND EXISTS (
+       SELECT 1 FROM grove_membership, grove_param_mappings AS mapping
+       WHERE mapping.app_name = grove_mapping_progress.app_name
+         AND mapping.app_param_name = grove_mapping_progress.app_param_name
+         AND coalesce(${changedAt} > coalesce(applied_seq, 0), misfit IS NULL AND applied_seq IS NOT NULL AND EXISTS (
+           SELECT 1 FROM app_params WHERE app_params.app_name = mapping.app_name
+             AND app_params.name = mapping.app_param_name AND value IS NOT NULL)))`,
+  );
+  const markSigned = durable.prepare(
+    `UPDATE grove_mapping_progress SET pending_seq = ? WHERE pending_seq IS NULL AND (app_name, app_param_name) IN (
+       SELECT app_name, own.name FROM app_params AS own JOIN apps ON apps.name = app_name
+       WHERE signed_value IS NOT NULL AND value IS NOT NULL)`,
+  );
+  const groveId = durable.prepare<{ readonly grove_id: Uint8Array }>('SELECT grove_id FROM grove_membership');
+  const stored = durable.prepare<ParamRow>(
+    `SELECT name, kind, value, version_seq FROM ${followable} WHERE name = ?`,
+  );
+  const groveParam: MappingsTable['groveParam'] = (name) => {
+    const row = verified === undefined ? stored.get(name) : verified(name);
+    return row === undefined ? null : { name, kind: row.kind, value: row.value, seq: row.version_seq };
+  };
+
+  return {
+    ...readMappings(durable, groveParam),
+    ...readFollows(durable),
+    ...changedSide(durable),
+    unmap: (app, appParam) => remove.run(app, appParam) > 0,
+    markMissed: () => missed.run(),
+    // g[impl signed.kept-outside]
+    markJoined: (seq) => {
+      markSigned.run(seq);
+    },
+    groveId: () => {
+      const columns = groveId.get();
+      return columns === undefined ? null : bytesToUuid(columns.grove_id);
+    },
+    groveParam,
+    // g[impl mapping.leave]
+    clear: () => {
+      clear.run();
+      clearVersions.run();
+    },
+  };
+}
+
+function readMappings(
+  connection: Writer,
+  groveParam: MappingsTable['groveParam'],
+): Pick<MappingsTable, 'mappings' | 'mappingsOf' | 'misfits' | 'mappingsCount' | 'pending' | 'pendingOf'> {
+  const all = connection.prepare<MappingRow>(
+    `SELECT ${mappingColumns} FROM ${joined} ORDER BY app_name, app_param_name`,
+  );
+  const ofApp = connection.prepare<MappingRow>(
+    `SELECT ${mappingColumns} FROM ${joined} WHERE app_name = ? ORDER BY app_param_name`,
+  );
+  const misfits = connection.prepare<MappingRow>(
+    `SELECT ${mappingColumns} FROM ${joined} WHERE misfit IS NOT NULL AND pending_seq IS NULL
+     ORDER BY app_name, app_param_name`,
+  );
+  const count = connection.prepare<{ readonly mappings: number }>(
+    'SELECT count(*) AS mappings FROM grove_param_mappings',
+  );
+  // The index of waiting mappings contains the app's name, so SQLite reads only the index.
+  const pending = connection.prepare<PendingNotice>(
+    `SELECT app_name AS app, app_param_name AS appParam, pending_seq AS seq FROM grove_mapping_progress
+     WHERE pending_seq IS NOT NULL AND EXISTS (SELECT 1 FROM apps WHERE apps.name = app_name)
+     ORDER BY app_name, app_param_name`,
+  );
+  const pendingOf = connection.prepare<Omit<PendingMapping, 'groveValue'>>(
+    `SELECT ${mappingColumns} FROM ${joined} WHERE app_name = ? AND pending_seq IS NOT NULL ORDER BY app_param_name`,
+  );
+
+  return {
+    mappings: () => all.all(),
+    mappingsOf: (app) => ofApp.all(app),
+    misfits: () => misfits.all(),
+    mappingsCount: () => count.get()?.mappings ?? 0,
+    pending: () => pending.all(),
+    pendingOf: (app) =>
+      pendingOf.all(app).map((mapping) => {
+        const row = groveParam(mapping.groveParam);
+        return { ...mapping, groveValue: row && { name: row.name, kind: row.kind, value: row.value } };
+      }),
+  };
+}
+
+// g[impl report.missing]
+function readFollows(
+  connection: Writer,
+): Pick<MappingsTable, 'missingFollows' | 'followedParams' | 'checkedParams' | 'requiredParams'> {
+  const missing = connection.prepare<MappingRow>(
+    `SELECT ${mappingColumns} FROM ${joined}
+     WHERE ${followedColumn('name')} IS NULL AND EXISTS (SELECT 1 FROM grove_membership)
+       AND NOT EXISTS (SELECT 1 FROM apps, json_each(apps.definition_json, '$.params') AS param
+         WHERE apps.name = app_name AND json_extract(param.value, '$.name') = app_param_name
+           AND json_extract(param.value, '$.default_value') IS NOT NULL)
+     ORDER BY app_name, app_param_name`,
+  );
+  const checked = connection.prepare<{ readonly name: string }>(
+    `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings
+     WHERE app_name IN (SELECT name FROM apps WHERE coalesce(definition_json ->> '$.confirm.command', definition_json ->> '$.confirm.http') IS NOT NULL)
+     ORDER BY grove_param_name`,
+  );
+  const required = connection.prepare<{ readonly name: string }>(
+    `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings
+     WHERE (app_name, app_param_name) IN (
+       SELECT apps.name, param.value ->> 'name' FROM apps, json_each(apps.definition_json, '$.params') AS param
+       WHERE param.value ->> 'required')
+     ORDER BY grove_param_name`,
+  );
+  const followed = connection.prepare<{ readonly name: string }>(
+    `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings WHERE app_name IN (SELECT name FROM apps)
+     ORDER BY grove_param_name`,
+  );
+  return {
+    missingFollows: () => missing.all(),
+    checkedParams: () => checked.all().map(({ name }) => name),
+    requiredParams: () => required.all().map(({ name }) => name),
+    followedParams: () => followed.all().map(({ name }) => name),
+  };
+}
+
+// g[impl actuation.same-transaction] g[impl actuation.touched-only]
+function changedSide(connection: Writer): Pick<MappingsTable, 'markChanged'> {
+  const any = connection.prepare('SELECT 1 FROM grove_param_mappings LIMIT 1');
+  const mark = connection.prepare(
+    `UPDATE grove_mapping_progress SET pending_seq = ? WHERE (app_name, app_param_name) IN
+       (SELECT app_name, app_param_name FROM grove_param_mappings WHERE grove_param_name = ?)`,
+  );
+  return {
+    markChanged: (names, seq) => {
+      if (names.length === 0 || any.get() === undefined) return;
+      for (const name of names) mark.run(seq, name);
+    },
+  };
+}
+
+type MappingsChange = Pick<AppChange, 'app' | 'map' | 'progress'> &
+  Partial<Pick<AppRedefinition, 'mapped' | 'unmapped'>>;
+
+/** Part of a change's transaction: makes a mapping, and says what the mappings took. */
+export function progressWriter(connection: Writer): (change: MappingsChange) => void {
+  const insertMapping = connection.prepare(
+    'INSERT INTO grove_param_mappings (app_name, app_param_name, grove_param_name) VALUES (?, ?, ?)',
+  );
+  const insertProgress = connection.prepare(
+    'INSERT INTO grove_mapping_progress (app_name, app_param_name) VALUES (?, ?)',
+  );
+  const progress = connection.prepare(
+    `UPDATE grove_mapping_progress SET applied_seq = @appliedSeq, misfit = @misfit, pending_seq = NULL
+     WHERE app_name = @app AND app_param_name = @appParam`,
+  );
+  const count = connection.prepare<{ readonly mappings: number }>(
+    'SELECT count(*) AS mappings FROM grove_param_mappings',
+  );
+
+  const removeMapping = connection.prepare(
+    'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?',
+  );
+
+  return ({ app, map, mapped = [], unmapped = [], progress: taken }) => {
+    for (const appParam of unmapped) removeMapping.run(app, appParam);
+    const made = map === null ? mapped : [map, ...mapped];
+    for (const { appParam, groveParam } of made) {
+      insertMapping.run(app, appParam, groveParam);
+      insertProgress.run(app, appParam);
+    }
+    if (made.length > 0)
+      assert((count.get()?.mappings ?? 0) <= mappingsMax, `a node has at most ${mappingsMax} mappings`);
+    for (const { appParam, appliedSeq, misfit } of taken) progress.run({ app, appParam, appliedSeq, misfit });
+  };
+}

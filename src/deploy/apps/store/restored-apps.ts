@@ -1,0 +1,90 @@
+/**
+ * Prepares the apps in the database of a backup.
+ *
+ * A backup does not know what the services have run since, but the record of the replaced node does. So an app that has taken anything
+ * newer from the grove is revived from that record, as in a healing: it keeps what it ran, and what waited goes on waiting.
+ * Without a record the machine may be another one, on which no command has run yet. Each app then runs once, as `outdated-backup.ts` says.
+ */
+
+import type { RecordedApp, RejoinRoute } from '../../../ports/store-care.ts';
+import { isLater } from '../../../protocol/index.ts';
+import type { NodeRecord } from '../../../store/healing/node-record.ts';
+import { holdApps, restoreApps, unconfirmedIn } from '../../../store/healing/restore-state.ts';
+import type { NodeStore } from '../../../store/open-store.ts';
+import { afterRestore, isRunFor } from '../rules/index.ts';
+import { recordedApps } from './recorded-apps.ts';
+
+// i[impl restore.apps]
+/** Returns the apps that run once after the start. `at`: RFC 3339 UTC. */
+export function markAppsRestored(store: NodeStore, at: string): readonly string[] {
+  const seq = store.inForce()?.payload.seq ?? 0;
+  store.keepNotes({ restoredAt: at, restore: { at, seq } });
+  const rows = store.apps.apps();
+  for (const row of rows) {
+    const runs = row.installed && isRunFor(row.definition);
+    const restored = row.restored ?? (runs ? { seq, isOutdated: false } : null);
+    store.apps.changeSafety(row.definition.name, { ...afterRestore(row), restored });
+  }
+  const apps = rows.flatMap(({ installed, definition }) => (installed ? [definition.name] : []));
+  for (const app of apps) store.apps.owe(app, 'run');
+  return apps;
+}
+
+// g[impl window.restored-in-place]
+/** Follows `markAppsRestored`. `record`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
+export function keepWhatRan(store: NodeStore, record: NodeRecord): readonly string[] {
+  const { restore, lostApps } = store.notes();
+  if (restore == null || !('way' in record) || !canCatchUp(store, record.way)) return [];
+  // Release 0.6.0 wrote this field while its record did not tell what the services had run.
+  if ('restore' in record) return [];
+  store.keepNotes({ restore: { ...restore, hasRecord: true } });
+  // The record knows no more than the backup about an app that has not worked since an earlier restore.
+  const unknown = new Set(record.apps.flatMap(({ name, restored }) => (restored ? name : [])));
+  for (const { definition, phase } of store.apps.apps()) {
+    const { confirmed } = record.apps.find(({ name }) => name === definition.name) ?? {};
+    if (!unknown.has(definition.name))
+      store.apps.changeSafety(definition.name, { phase, restored: null, ...(confirmed && { confirmed }) });
+  }
+  const { definitions, apps } = recordedApps(store.apps);
+  const saved = new Map([...apps, ...(lostApps ?? [])].map((app) => [app.name, app]));
+  const ahead = record.apps.flatMap((ran) => aheadOf(saved.get(ran.name), ran) ?? []);
+  if (ahead.length === 0) return [];
+  for (const app of ahead) saved.set(app.name, { ...app, migratesAfter: 'restore' });
+  const local = definitions.filter(({ name }) => saved.get(name)?.isSigned === false);
+  restoreApps(store, { definitions: local, apps: [...saved.values()] }, true, restore.at);
+  // Below the recorded version, the backup's values would look like a change.
+  // That version becomes no floor, because an operator may restore nodes to give up its whole term.
+  holdApps(store, { ...record.way, backupSeq: restore.seq });
+  // An unconfirmed change may be what keeps that version away, and is then undone as in a healing.
+  store.keepNotes({ unconfirmedApps: unconfirmedIn(record).filter(({ name }) => saved.has(name)) });
+  return ahead.map(({ name }) => name);
+}
+
+/** Catching up needs a peer to send the recorded version, and a record at least as recent as the backup. */
+function canCatchUp(store: NodeStore, way: RejoinRoute): boolean {
+  const held = store.inForce();
+  return (
+    held?.payload.grove_id === way.groveId &&
+    (way.hasPeers ?? held.payload.members.length > 1) &&
+    !isLater({ ...held.current, hash: '' }, { ...way.confirmed, hash: '' })
+  );
+}
+
+/** Null if the grove has given the app nothing since the backup. Local definitions and values that were set on site are the backup's. */
+function aheadOf(saved: RecordedApp | undefined, ran: RecordedApp): RecordedApp | null {
+  if (!ran.hasWorked) return null;
+  if (saved === undefined) return ran.isSigned ? ran : null;
+  const followed = ({ values }: RecordedApp) => values.filter(({ name }) => isFollowed(name));
+  const isFollowed = (name: string) =>
+    Object.hasOwn(ran.follows, name) && (ran.isSigned || ran.follows[name] === saved.follows[name]);
+  const given = (app: RecordedApp) => JSON.stringify([ran.isSigned && app.digest, followed(app)]);
+  if (given(ran) === given(saved)) return null;
+  const own = saved.values.filter(({ name, isOwn }) => !isFollowed(name) && (isOwn || !ran.isSigned));
+  const values = new Map(
+    [...(ran.isSigned ? ran.values : followed(ran)), ...own].map((one) => [one.name, one]),
+  );
+  const state = ran.isSigned
+    ? ran
+    : { ...ran, digest: saved.digest, follows: saved.follows, isPrepared: false };
+  return { ...state, values: [...values.values()] };
+}

@@ -1,0 +1,187 @@
+/**
+ * The leader's side of an upload. Objects arrive in pieces, because a slow line cannot carry a block within the deadline of a request.
+ * The block store is the only lasting state, so any client resumes any upload by asking what is lacking.
+ */
+
+import type { Needs } from '../../../../actors/node-resources.ts';
+import type { LifeNotice } from '../../../../machines/notices.ts';
+import { refuse } from '../../../protocol/index.ts';
+import type { Refusal, Result } from '../../../protocol/types.ts';
+import type {
+  FetchOutcome,
+  LackingObject,
+  PackedForm,
+  SourceUploads,
+  UploadPage,
+  UploadPiece,
+} from '../../ports.ts';
+import { type ObjectRef, unpackObject } from '../../rules.ts';
+import { missingRoom } from './block-room.ts';
+import type { Holding } from './holding.ts';
+
+type UploadNeeds = Needs<'sources' | 'earlierSources', 'blocks' | 'store' | 'compressor'>;
+
+interface UnfinishedObject {
+  /** Of the packed form. Undefined: the object arrives plain. */
+  readonly tag: number | undefined;
+  readonly bytes: Uint8Array;
+  filledBytes: number;
+}
+
+/** By hash, how far an upload has secured each object. */
+type Secured = Map<string, 'verified' | 'flushed'>;
+
+/** At most 128 MiB, which a slow disk reads well within the deadline of an answer. */
+const pageObjectsMax = 512;
+/** Links and timers run after so many objects were hashed, during their flush. */
+const turnObjectsMax = 16;
+const unfinishedMax = 16;
+/** Links may still be opening, and a fetch begins a new round with each. */
+const noHolderMs = 5_000;
+const done = { ok: true, value: null } as const;
+
+// i[impl sources.upload]
+export class Uploads implements SourceUploads {
+  /** By the hash of the object, the least recently continued first. */
+  readonly #unfinished = new Map<string, UnfinishedObject>();
+  /** Lasts from an upload's first round to its last. So an upload verifies each object once, and the next upload finds new damage. */
+  readonly #secured = new WeakMap<Holding, Secured>();
+  readonly #needs: UploadNeeds;
+  readonly #life: () => LifeNotice;
+
+  constructor(needs: UploadNeeds, life: () => LifeNotice) {
+    this.#needs = needs;
+    this.#life = life;
+  }
+
+  holds(source: ObjectRef): boolean {
+    return this.#needs.sources.isStored(source);
+  }
+
+  read({ sha256 }: ObjectRef): Uint8Array | null {
+    return this.#needs.sources.read(sha256);
+  }
+
+  async begin(source: ObjectRef, from: number, isLaterRound = false): Promise<Result<UploadPage, Refusal>> {
+    const { sources } = this.#needs;
+    // Only the request for the first page scans the block store. Later pages reuse the holding.
+    const holding =
+      (from > 0 && sources.holdings.get(source.sha256)) ||
+      sources.beginUpload(source, { wasScanned: isLaterRound });
+    if (holding.obstacle?.kind === 'bad-manifest')
+      return refuse('requirements_invalid', `the source ${holding.obstacle.detail}`);
+    const missingBytes = holding.isWhole ? 0 : missingRoom(this.#needs, this.#life(), holding);
+    if (missingBytes > 0) {
+      const message = `the leader's disk lacks ${Math.ceil(missingBytes / 1_048_576)} MiB: make room there`;
+      return refuse('requirements_invalid', message, { missing_bytes: missingBytes });
+    }
+    const secured: Secured = ((isLaterRound || from > 0) && this.#secured.get(holding)) || new Map();
+    this.#secured.set(holding, secured);
+    const due = holding.objects
+      .slice(from)
+      .filter(({ sha256 }) => secured.get(sha256) !== 'flushed' || holding.lacks(sha256));
+    const [page, following] = [due.slice(0, pageObjectsMax), due[pageObjectsMax]];
+    const lacking = await this.#secure(holding, page, secured);
+    if (!lacking.ok) return lacking;
+    const next = following === undefined ? null : holding.objects.indexOf(following);
+    if (next === null && holding.isWhole) this.#secured.delete(holding);
+    return { ok: true, value: { lacking: lacking.value, next } };
+  }
+
+  // i[impl sources.packed]
+  put(source: ObjectRef, { sha256, offset, bytes, packed }: UploadPiece): Result<null, Refusal> {
+    const holding = this.#needs.sources.resumeUpload(source);
+    const size = holding?.sizeOf(sha256);
+    if (size === undefined || !holding?.lacks(sha256)) return done;
+    const [length, tag] = [packed?.size ?? size, packed?.tag];
+    if (length > size)
+      return refuse('invalid_request', `the packed form of ${sha256} is longer than the object`);
+    const begun = this.#unfinished.get(sha256);
+    const object =
+      begun?.bytes.length === length && begun.tag === tag
+        ? begun
+        : { tag, bytes: new Uint8Array(length), filledBytes: 0 };
+    if (offset + bytes.length > object.bytes.length)
+      return refuse('invalid_request', `a piece goes beyond the end of ${sha256}`);
+    if (offset > object.filledBytes) return done;
+    object.bytes.set(bytes, offset);
+    object.filledBytes = Math.max(object.filledBytes, offset + bytes.length);
+    this.#unfinished.delete(sha256);
+    if (object.filledBytes === length) return this.#store(holding, { sha256, size }, object.bytes, packed);
+    for (const oldest of this.#unfinished.keys())
+      if (this.#unfinished.size >= unfinishedMax) this.#unfinished.delete(oldest);
+    this.#unfinished.set(sha256, object);
+    return done;
+  }
+
+  // i[impl sources.fetched-back]
+  fetch(source: ObjectRef): FetchOutcome {
+    const { sources } = this.#needs;
+    sources.fetchUnnamed(source, true);
+    const { isWhole, obstacle, idleMs } = sources.stateOf(source);
+    if (!isWhole && (obstacle === null || idleMs < noHolderMs)) return 'fetching';
+    sources.fetchUnnamed(source, false);
+    return isWhole ? 'whole' : 'failed';
+  }
+
+  keep(source: ObjectRef): Promise<Result<null, Refusal>> {
+    return this.#flush(this.#needs.sources.beginUpload(source, { wasScanned: true }).objects);
+  }
+
+  // i[impl sources.once]
+  /** Verifies and flushes the objects that the store has, and returns the others. */
+  async #secure(
+    holding: Holding,
+    objects: readonly ObjectRef[],
+    secured: Secured,
+  ): Promise<Result<LackingObject[], Refusal>> {
+    // After a power cut, a block may have the right size and wrong bytes.
+    const isHeld = ({ sha256 }: ObjectRef) =>
+      !holding.lacks(sha256) && (secured.has(sha256) || this.#needs.sources.read(sha256) !== null);
+    const lacking: LackingObject[] = [];
+    for (let start = 0; start < objects.length; start += turnObjectsMax) {
+      const held: ObjectRef[] = [];
+      for (const object of objects.slice(start, start + turnObjectsMax))
+        if (isHeld(object)) held.push(object);
+        else lacking.push(this.#withProgress(object));
+      const flushed = await this.#flush(held);
+      if (!flushed.ok) return flushed;
+      for (const { sha256 } of held) secured.set(sha256, 'flushed');
+    }
+    return { ok: true, value: lacking };
+  }
+
+  #withProgress(object: ObjectRef): LackingObject {
+    const { tag, filledBytes: offset = 0 } = this.#unfinished.get(object.sha256) ?? {};
+    return tag === undefined ? { ...object, offset } : { ...object, offset: 0, packed: { tag, offset } };
+  }
+
+  #store(
+    holding: Holding,
+    { sha256, size }: ObjectRef,
+    bytes: Uint8Array,
+    packed: PackedForm | undefined,
+  ): Result<null, Refusal> {
+    const { sources, ports } = this.#needs;
+    const read = (base: string) => sources.read(base);
+    const unpacked =
+      packed && unpackObject(bytes, size, { compressor: ports.compressor, bases: packed.bases, read });
+    if (unpacked?.ok === false)
+      return unpacked.reason === 'base-lost'
+        ? done
+        : refuse('invalid_request', `the packed form of ${sha256} is malformed`);
+    const refusal = sources.put(sha256, unpacked?.value ?? bytes);
+    if (refusal === null) {
+      this.#secured.get(holding)?.set(sha256, 'verified');
+      return done;
+    }
+    const message =
+      refusal.kind === 'wrong-bytes' ? 'its bytes differ from those that were signed' : refusal.detail;
+    return refuse('requirements_invalid', message);
+  }
+
+  async #flush(objects: readonly ObjectRef[]): Promise<Result<null, Refusal>> {
+    const problem = objects.length === 0 ? null : await this.#needs.ports.blocks.flush(objects);
+    return problem === null ? done : refuse('requirements_invalid', problem);
+  }
+}

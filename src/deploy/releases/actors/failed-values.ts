@@ -1,0 +1,111 @@
+/**
+ * On the leader: the values that have failed outside trials, for the guard `failed-value` and the advised way back.
+ *
+ * Reports blame a value only while the grove has it. So the leader judges a value in the transaction of the version that replaces or hides it,
+ * as `failed-releases.ts` does with definitions. The list decides nothing on a member.
+ */
+
+import type { GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { FailedInForce, GroveNotes } from '../../../ports/index.ts';
+import {
+  allValues,
+  differenceOf,
+  isSameValue,
+  listedAppsOf,
+  meaningOf,
+  paramOfApp,
+  payloadView,
+  placeKey,
+  placeOf,
+  someOf,
+  valuesOf,
+  withOnly,
+  withoutTrial,
+} from '../../../protocol/index.ts';
+import type { Payload, Value } from '../../../protocol/types.ts';
+import { blamesAny, isSameFailure, mayFollow, troublesOf } from '../../rules.ts';
+import { digestIn } from '../../trials/actors/trial-memory.ts';
+import type { ReportSources } from './release-witnesses.ts';
+
+type Ports = Pick<GrovePorts, 'store' | 'signer'>;
+
+/** More than the history has versions. */
+const failedMax = 256;
+/** Earlier versions that one publish reads, for the reports of members that are behind. */
+const earlierReadMax = 5;
+
+// i[impl settings.failed-value]
+/** The notes that change in the transaction of `after`. */
+export function valueNotesAfter(
+  ports: Ports,
+  reportOf: ReportSources['reportOf'],
+  before: Payload | null,
+  after: Payload,
+): GroveNotes {
+  if (before === null) return {};
+  const known = ports.store.notes().failedValues ?? [];
+  const witnesses = before.members.flatMap(({ fp, label }) => {
+    const report = reportOf(fp)?.report;
+    if (report === undefined || report.seq > before.seq) return [];
+    // A release that fails says nothing about its values.
+    const blamed = (report.apps.failing === 0 ? [] : troublesOf(report))
+      .filter((one) => meaningOf(one).isFailure && !blamesAny(one, [paramOfApp(one.app)]))
+      .flatMap(({ params = [] }) => params);
+    return { fp, label, report, blamed };
+  });
+  const suspects = new Set([...known.map(({ name }) => name), ...witnesses.flatMap(({ blamed }) => blamed)]);
+  const replaced = gainedValues(after, before, suspects);
+  if (replaced.length === 0) return {};
+  witnesses.sort((left, right) => right.report.seq - left.report.seq);
+  const hadValue = valueReader(ports, before, suspects);
+  let failed = known;
+  for (const value of replaced) {
+    const takers = witnesses.filter(({ fp, report }) => hadValue(fp, report.seq, value));
+    const blaming = takers.filter(({ blamed }) => blamed.includes(value.name));
+    const hasRun = takers.some(
+      ({ report, blamed }) =>
+        !blamed.includes(value.name) &&
+        listedAppsOf(report)?.apps.some((app) => app.seq === report.seq && mayFollow(app, value.name)),
+    );
+    const digested = { ...placeOf(value), digest: digestIn(ports, before)(value) };
+    if (hasRun) failed = failed.filter((one) => !isSameFailure(one, digested));
+    if (blaming.length === 0) continue;
+    const members = someOf(blaming.map(({ label }) => label));
+    failed = [...failed, { ...digested, replacedSeq: after.seq, members, hasRun }];
+  }
+  return { failedValues: failed.slice(-failedMax) };
+}
+
+/** The values of `names` that a member has in `to` and not in `from`, trials aside. A value on another level may have hidden them. */
+function gainedValues(from: Payload, to: Payload, names: ReadonlySet<string>): readonly Value[] {
+  if (names.size === 0) return [];
+  const [before, after] = [withoutTrial(withOnly(from, names)), withoutTrial(withOnly(to, names))];
+  const { set, unset } = differenceOf(allValues(before), allValues(after));
+  if (set.length + unset.length === 0) return [];
+  const gained = to.members.flatMap(({ fp }) => differenceOf(valuesOf(before, fp), valuesOf(after, fp)).set);
+  return [...new Map(gained.map((value) => [placeKey(value), value])).values()];
+}
+
+/** Whether a member had the value, from the same place and not on trial, in the version that it has reported. */
+function valueReader({ store }: Ports, held: Payload, names: ReadonlySet<string>) {
+  const versions = new Map<number, Payload | null>([[held.seq, withOnly(held, names)]]);
+  return (fingerprint: string, seq: number, value: Value): boolean => {
+    if (!versions.has(seq) && versions.size <= earlierReadMax) {
+      const stored = store.payloadAt(seq);
+      versions.set(seq, stored && withOnly(payloadView(stored.signed.payload), names));
+    }
+    const version = versions.get(seq);
+    return (version ? valuesOf(version, fingerprint) : []).some(
+      (one) => placeKey(one) === placeKey(value) && !one.isTried && isSameValue(one, value),
+    );
+  };
+}
+
+/** The values that `after` puts in force, and that have failed and run nowhere. */
+export function failedInForce(ports: Ports, before: Payload, after: Payload): readonly FailedInForce[] {
+  const failed = (ports.store.notes().failedValues ?? []).filter(({ hasRun }) => !hasRun);
+  return gainedValues(before, after, new Set(failed.map(({ name }) => name))).flatMap((value) => {
+    const digest = digestIn(ports, after)(value);
+    return failed.findLast((one) => one.name === value.name && one.digest === digest) ?? [];
+  });
+}

@@ -1,0 +1,172 @@
+/**
+ * On the leader: keeps the record of releases in step with the grove.
+ *
+ * The record names the last version that it has taken in. Each publish moves it on in the version's transaction, with the members'
+ * reports as evidence. After an upgrade, a handover or a restore the record is behind, and takes in the stored versions that it
+ * has missed, by the same rules but without reports.
+ */
+
+import { allHeads, turnBytesMax } from '../../../../actors/payloads/stored-history.ts';
+import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import type { PublishRequest } from '../../../../machines/publisher/publisher-events.ts';
+import type { GroveStore } from '../../../ports/index.ts';
+import { appOfParam, appValues, differenceOf, payloadView, withoutTrial } from '../../../protocol/index.ts';
+import type { Payload, Place, RequestActor } from '../../../protocol/types.ts';
+import type { RecordStep } from '../../ports.ts';
+import {
+  isUndecided,
+  nextAppRecord,
+  noAppRecord,
+  type RecordedVersion,
+  type ReleaseEvidence,
+  type ReleaseOrigin,
+  withEvidence,
+} from '../../rules.ts';
+import { type ReportSources, witnessesOf } from './release-witnesses.ts';
+
+interface Published {
+  readonly request: PublishRequest;
+  readonly before: { readonly payload: Payload; readonly version: { readonly hash: string } } | null;
+  readonly after: Payload;
+  readonly hash: string;
+  readonly message: string | undefined;
+}
+
+/** What the transaction of a new version writes. Undefined if the record has missed a version. */
+export function recordStepOf(sources: ReportSources, published: Published): RecordStep | undefined {
+  const { request, after, hash, message } = published;
+  if (published.before !== null && sources.store.releases.progress()?.hash !== published.before.version.hash)
+    return undefined;
+  const before = published.before?.payload ?? after;
+  const { change } = request;
+  const isRollback = change.kind === 'settings' && (change.isRollback ?? change.derivedFrom === 'history');
+  const version = { before, after, isRollback, origin: originOf(after, message, request.actor) };
+  return stepOf(sources.store, version, {
+    hash,
+    evidenceOf: (app) => witnessesOf(sources, before, app),
+    // A trial or a new value would hide what the members have run. A version that adds members hides nothing, and such versions come by the hundred.
+    judgesUndecided: !addsMembers(version),
+  });
+}
+
+// i[impl release.completed]
+/** Takes in the stored versions that the record has missed. Yields when a turn is used up. */
+export function* completeRecord(
+  store: GroveStore,
+  hashInForce: () => string | undefined,
+): Generator<undefined> {
+  const isBehind = () => hashInForce() !== undefined && store.releases.progress()?.hash !== hashInForce();
+  const position = () => `${store.releases.progress()?.hash} ${hashInForce()}`;
+  const takeTurn = () => {
+    const paused = pausedWalks.get(store);
+    pausedWalks.delete(store);
+    // If the record or the grove has moved since the pause, the walk's list of missed versions is stale.
+    const walk = paused?.position === position() ? paused.walk : takeInMissed(store);
+    if (walk.next().done) return false;
+    pausedWalks.set(store, { walk, position: position() });
+    return true;
+  };
+  // After a failed write, the next request goes on from the same version.
+  while (isBehind() && whenStoreFails(takeTurn, () => false)) yield;
+}
+
+/** Requests that wait at the same time continue one walk, so that no version is read twice. */
+const pausedWalks = new WeakMap<GroveStore, { walk: Generator<undefined>; position: string }>();
+
+/** Reads each missed version once, and yields after every `turnBytesMax` of payloads. */
+function* takeInMissed(store: GroveStore): Generator<undefined> {
+  const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
+  const seqs = allHeads(store)
+    .map(({ seq }) => seq)
+    .reverse();
+  const { seq: reachedSeq = 0, hash } = store.releases.progress() ?? {};
+  const reached = store.payloadAt(reachedSeq);
+  // A takeover has set the record's last version aside, so the record takes in the whole history again.
+  const isSetAside = reached === null ? reachedSeq > (seqs.at(-1) ?? 0) : reached.version.hash !== hash;
+  let before = reached && !isSetAside ? payloadView(reached.signed.payload) : null;
+  let bytes = 0;
+  for (const seq of seqs.filter((one) => isSetAside || one > reachedSeq)) {
+    if (bytes > turnBytesMax) {
+      yield;
+      bytes = 0;
+    }
+    const stored = store.payloadAt(seq);
+    if (stored === null) continue;
+    const after = payloadView(stored.signed.payload);
+    const origin =
+      seq === (before?.seq ?? 0) + 1
+        ? originOf(after, store.messageOf(stored.version.hash), publishers.get(seq))
+        : { since_seq: seq };
+    const version = { before: before ?? after, after, isRollback: null, origin };
+    const step = stepOf(store, version, {
+      hash: stored.version.hash,
+      evidenceOf: () => null,
+      // Without reports, judging an unchanged app only notes that its release is still in force, so the newest version is enough.
+      judgesUndecided: seq === seqs.at(-1),
+    });
+    // The leader has also missed the reports about the releases that this version puts in force.
+    const apps = step.apps.map((one) => ({
+      ...one,
+      record: withEvidence(one.record, one.app, after, null),
+    }));
+    store.releases.keep({ ...step, apps });
+    before = after;
+    // `countedBytes` would cache the size of every entry, which is slow for a version that is read only once.
+    bytes += JSON.stringify(stored.signed.payload).length * (1 + apps.length);
+  }
+}
+
+interface StepOptions {
+  readonly hash: string;
+  readonly evidenceOf: (app: string) => ReleaseEvidence;
+  /** The step also judges the apps that the version leaves alone, if further reports can still change their standing. */
+  readonly judgesUndecided: boolean;
+}
+
+function stepOf(
+  { releases }: GroveStore,
+  version: RecordedVersion,
+  { hash, evidenceOf, judgesUndecided }: StepOptions,
+): RecordStep {
+  const undecided = new Set(releases.progress()?.undecided);
+  const judged = new Set([...concernedApps(releases, version), ...(judgesUndecided ? undecided : [])]);
+  const apps = [...judged].map((app) => {
+    const next = nextAppRecord(releases.record(app) ?? noAppRecord, app, version, evidenceOf(app));
+    if (next.record.places.some(([, place]) => isUndecided(place))) undecided.add(app);
+    else undecided.delete(app);
+    return { app, ...next };
+  });
+  return { progress: { seq: version.after.seq, hash, undecided: [...undecided] }, apps };
+}
+
+/** The apps whose records a version can change. Reading all reports for all apps at each version would be too slow for a large grove. */
+function concernedApps(releases: GroveStore['releases'], version: RecordedVersion): readonly string[] {
+  const { before, after } = version;
+  const appsOf = (places: readonly Place[]) => places.flatMap(({ name }) => appOfParam(name) ?? []);
+  const differs = (field: 'members' | 'groups') =>
+    before[field] !== after[field] && JSON.stringify(before[field]) !== JSON.stringify(after[field]);
+  const grows = addsMembers(version);
+  if (after.seq !== before.seq + 1 || (!grows && (differs('members') || differs('groups'))))
+    return [...appsOf(appValues(after)), ...releases.apps()];
+  const { set, unset } = differenceOf(appValues(withoutTrial(before)), appValues(withoutTrial(after)));
+  const tried = [before, after].flatMap(({ trial }) => trial?.set.filter(({ kind }) => kind === 'app') ?? []);
+  return [...appsOf([...set, ...unset]), ...(grows ? [] : appsOf(tried))];
+}
+
+function addsMembers({ before, after }: RecordedVersion): boolean {
+  return after.members.length > before.members.length;
+}
+
+export function originOf(
+  { seq, created_at }: Pick<Payload, 'seq' | 'created_at'>,
+  message: string | null | undefined,
+  actor: RequestActor | undefined,
+): ReleaseOrigin {
+  return {
+    since_seq: seq,
+    seq,
+    published_at: created_at,
+    ...(message && { message }),
+    ...(actor && { author: actor.user ?? actor.display }),
+  };
+}

@@ -1,0 +1,35 @@
+/** On the leader: which release of an app each member runs, or has failed with, by its last report. */
+
+import type { GroveStore } from '../../../ports/index.ts';
+import { type KnownReport, listedApp, listedAppsOf } from '../../../protocol/index.ts';
+import type { Payload } from '../../../protocol/types.ts';
+import { noAppRecord, oldestOpenSeq, troublesOf, type Witness, witnessOf } from '../../rules.ts';
+import { reportedDefinitions } from './reported-definitions.ts';
+
+export interface ReportSources {
+  readonly store: GroveStore;
+  readonly reportOf: (fingerprint: string) => KnownReport | undefined;
+}
+
+/** By fingerprint, without the members that do not have the app. */
+export function witnessesOf(
+  { store, reportOf }: ReportSources,
+  held: Payload,
+  app: string,
+): ReadonlyMap<string, Witness> {
+  const definitionFor = reportedDefinitions(store, held);
+  const oldestSeq = oldestOpenSeq(store.releases.record(app) ?? noAppRecord, app, held);
+  const reports = held.members.flatMap(({ fp }) => {
+    const report = reportOf(fp)?.report;
+    // A restored leader does not know what a later version has assigned.
+    return report && report.seq <= held.seq ? [{ fp, report }] : [];
+  });
+  const witnesses = new Map<string, Witness>();
+  for (const { fp, report } of reports.sort((left, right) => right.report.seq - left.report.seq)) {
+    const listed = listedApp(report, app);
+    const assigned = listed && report.seq >= oldestSeq ? definitionFor(fp, report, app) : undefined;
+    if (listed) witnesses.set(fp, witnessOf(listed, troublesOf(report, app), assigned?.digest));
+    else if (listedAppsOf(report)?.cutCount) witnesses.set(fp, { isUnclear: true });
+  }
+  return witnesses;
+}

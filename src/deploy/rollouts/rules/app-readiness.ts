@@ -1,0 +1,33 @@
+/**
+ * Whether a member can run signed apps at all. A member that can counts each assigned app as waiting or failing until
+ * it runs that definition.
+ */
+
+import { hasFeature } from '../../../protocol/index.ts';
+import type { ReportFacts } from '../../../protocol/types.ts';
+
+type Report = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
+type Heard = { readonly report: Report; readonly heardMs: number; readonly sinceMs: number } | null;
+
+type AppObstacle = 'no-signers';
+
+/** Null when the author of the report can run signed apps. A program that sends no reports cannot. */
+export function appObstacle(report: Report | undefined): AppObstacle | null {
+  return hasFeature(report, 'signed-apps') ? null : 'no-signers';
+}
+
+/** Whether one of these params is an app that is assigned to the member, and that the member cannot run. */
+export function cannotRunAny(
+  { heard, assigned }: { readonly heard: Heard; readonly assigned?: readonly string[] },
+  names: readonly string[],
+): boolean {
+  return (
+    assigned !== undefined &&
+    names.some((name) => assigned.includes(name)) &&
+    appObstacle(heard?.report) !== null
+  );
+}
+
+export function isAppObstacle(cause: string | null): cause is AppObstacle {
+  return cause === 'no-signers';
+}

@@ -1,0 +1,93 @@
+/**
+ * The way back from a likely cause.
+ *
+ * `undo` brings back whatever that version has replaced. After two bad values this is the first of them, and an operator who follows
+ * such advice alternates between the two for ever. It may also be a password that was changed because it had leaked.
+ *
+ * What must always hold: no advice leads to a value that has failed or has run nowhere, nor to the earlier text of a secret.
+ */
+
+import { type AppTrouble, appOfParam, listedApp, memoized } from '../../../protocol/index.ts';
+import { blamesAny } from './app-troubles.ts';
+import type { JudgedMember } from './grove-verdicts.ts';
+import {
+  downFrom,
+  type EffectOf,
+  type LikelyCause,
+  type PartialRevert,
+  type VersionEffect,
+} from './likely-cause.ts';
+
+interface History {
+  readonly members: readonly JudgedMember[];
+  readonly effectOf: EffectOf;
+  readonly newestSeq: number;
+}
+
+// g[impl report.way-back]
+/** What to do in place of an undo of the cause; undefined where the undo is right. `troubles`: none for a lost member. */
+export function revertInstead(
+  cause: LikelyCause,
+  troubles: readonly AppTrouble[],
+  member: JudgedMember,
+  history: History,
+): PartialRevert | undefined {
+  const { effectOf, newestSeq } = history;
+  const [app] = troubles.map((trouble) => trouble.app);
+  const { heard } = member.evidence;
+  const rotated = effectOf(cause.seq)?.rotated() ?? [];
+  let names = cause.changed.filter(
+    (name) =>
+      !rotated.includes(name) &&
+      appOfParam(name) === null &&
+      (app === undefined || troubles.some((one) => blamesAny(one, [name]))),
+  );
+  const ranSeq = Math.max(listedApp(heard?.report, app)?.seq ?? cause.seq, heard?.passedSeq ?? 0);
+  let firstBad = cause.seq;
+  for (const seq of names.length === 0 ? [] : downFrom(cause.seq - 1, ranSeq)) {
+    const effect = effectOf(seq);
+    if (!effect?.changedFor(member.fp, names).length) continue;
+    // This member has not run the value, perhaps because it was off. Others may have.
+    const hasWorked = !effectOf(firstBad)?.replacesFailed(names) && isRunElsewhere(history, seq, names, app);
+    if (hasWorked || effect.rotated().some((name) => names.includes(name))) break;
+    firstBad = seq;
+    // A secret that was unset and then set anew is rotated too.
+    names = names.filter((name) => !effect.unsetSecrets().includes(name));
+  }
+  if (firstBad === cause.seq && rotated.length === 0) return undefined;
+  const since = downFrom(newestSeq, firstBad - 1).flatMap((seq) => effectOf(seq) ?? []);
+  const levels = onlyLevels(since, member.fp, names);
+  return { seq: firstBad - 1, names: levels?.length === 0 ? [] : names, levels };
+}
+
+/** The levels whose last change reached the member, if that of another level did not. `versions`: the newest first. */
+function onlyLevels(versions: readonly VersionEffect[], fingerprint: string, names: readonly string[]) {
+  const isOwn = new Map<string, boolean>();
+  for (const effect of versions.toReversed()) {
+    const own = effect.changedFor(fingerprint, names).length > 0 ? effect.levelsOf(names, fingerprint) : [];
+    for (const level of effect.levelsOf(names)) isOwn.set(level, own.includes(level));
+  }
+  const levels = [...isOwn.keys()].filter((level) => isOwn.get(level));
+  return levels.length < isOwn.size ? levels : undefined;
+}
+
+/** By the members of one answer, so that a thousand failing members cost one search. */
+const searched = memoized((_members: readonly JudgedMember[]) => new Map<string, boolean>());
+
+/** Whether the app runs, on some member, the values of `names` that this version gave it. */
+function isRunElsewhere(
+  { members, effectOf }: History,
+  seq: number,
+  names: readonly string[],
+  app: string | undefined,
+): boolean {
+  const runsIt = ({ fp, evidence }: JudgedMember) =>
+    seq ===
+    downFrom(listedApp(evidence.heard?.report, app)?.seq ?? 0, seq - 1).find(
+      (one) => effectOf(one)?.changedFor(fp, names).length,
+    );
+  const [known, key] = [searched(members), `${seq} ${app} ${names}`];
+  const isRun = known.get(key) ?? members.some(runsIt);
+  known.set(key, isRun);
+  return isRun;
+}

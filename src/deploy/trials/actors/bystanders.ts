@@ -1,0 +1,57 @@
+/**
+ * On a member of a trial: the apps that were healthy when its values began to run. A tried port can suit the database and break the shop
+ * beside it, so these apps have to stay healthy. The list is stored, because no verdict outlives a restart of the node.
+ *
+ * Just after a boot the shop has no verdict yet. Ignoring the shop would let the trial break it unnoticed, and counting it would blame the
+ * trial for a service that never came up. So the tried values wait for that verdict, which the app's own times bound.
+ */
+
+import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import type { GroveNotes } from '../../../ports/index.ts';
+import { type CheckNeeds, checkedState } from '../../apps/actors/health-check.ts';
+import type { HealthReader } from '../../apps/actors/health-records.ts';
+import { isAtRest, type OwnTrial, triedMappings } from './own-trial.ts';
+
+type BystanderNeeds = CheckNeeds & { readonly healthRecords: HealthReader };
+
+// g[impl trial.bystanders]
+export class Bystanders {
+  readonly #needs: BystanderNeeds;
+  #known: GroveNotes['healthyBeforeTrial'];
+
+  constructor(needs: BystanderNeeds) {
+    this.#needs = needs;
+  }
+
+  /** Null while an app awaits its first verdict. The first call after that makes the list, so ask before a tried value runs. */
+  of(trial: OwnTrial): readonly string[] | null {
+    const { ports, healthRecords, log } = this.#needs;
+    const known = this.known(trial);
+    if (known !== null) return known;
+    const having = (health: string) =>
+      [...healthRecords.all().keys()].filter((app) => healthRecords.healthOf(app) === health);
+    const tried = triedMappings(ports.store.apps, trial);
+    if (having('unchecked').some((app) => !tried.has(app) && this.#isBeingChecked(app))) return null;
+    const healthyBeforeTrial = { trial: trial.id, apps: having('healthy') };
+    this.#known = healthyBeforeTrial;
+    if (healthyBeforeTrial.apps.length > 0)
+      whenStoreFails(
+        () => ports.store.keepNotes({ healthyBeforeTrial }),
+        (detail) => log.warn('the apps that were healthy before a trial could not be stored', { detail }),
+      );
+    return healthyBeforeTrial.apps;
+  }
+
+  // g[impl trial.own-failures]
+  /** Null until the list is made. An app that falls ill while the tried values wait is no bystander. */
+  known(trial: OwnTrial): readonly string[] | null {
+    if (this.#known?.trial !== trial.id) this.#known = this.#needs.ports.store.notes().healthyBeforeTrial;
+    return this.#known?.trial === trial.id ? this.#known.apps : null;
+  }
+
+  /** An app that is held, is changing or lacks a value may stay without a verdict for days. */
+  #isBeingChecked(app: string): boolean {
+    const row = this.#needs.ports.store.apps.app(app);
+    return row !== null && isAtRest(row) && checkedState(this.#needs, row) !== null;
+  }
+}

@@ -1,0 +1,36 @@
+/** How members stand after a trial has ended. `tried` is the last payload that had the trial. */
+
+import {
+  arrivingApps,
+  assignedApps,
+  countFollowers,
+  detailsOf,
+  readableValues,
+  triedNames,
+  withoutTrial,
+} from '../../../protocol/index.ts';
+import type { Payload } from '../../../protocol/types.ts';
+import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
+
+// g[impl trial.kept-values]
+/** The tried params that the member's apps follow, and of which it has no value in `current` to go back to. */
+export function keptNames(
+  { fp, evidence }: JudgedMember,
+  tried: Payload,
+  current: Payload,
+): readonly string[] {
+  const details = evidence.heard === null ? null : detailsOf(evidence.heard.report);
+  const followersOf = details?.hasAllFollows === true ? countFollowers([details]) : () => 1;
+  const [during, after] = [readableValues(tried, fp), readableValues(current, fp)];
+  return triedNames(tried, fp).filter(
+    (name) =>
+      during.has(name) && during.get(name)?.kind !== 'app' && !after.has(name) && followersOf(name) > 0,
+  );
+}
+
+// i[impl signing.trials]
+/** The params of the apps that a trial gave the member, and that ended with its abort. */
+export function endedApps({ fp }: JudgedMember, tried: Payload, current: Payload): readonly string[] {
+  const arrived = arrivingApps(withoutTrial(tried), tried, fp);
+  return [...arrived.keys()].filter((name) => !assignedApps(current, fp).has(name));
+}

@@ -1,0 +1,68 @@
+/** What a member's report says about its maintenance windows. */
+import {
+  ctlStep,
+  hasAllParams,
+  type ListedApp,
+  listedAppsOf,
+  listsName,
+  paramOfApp,
+  windowsOf,
+} from '../../../protocol/index.ts';
+import type { ReportFacts } from '../../../protocol/types.ts';
+
+type Report = Pick<ReportFacts, 'seq' | 'apps'>;
+
+/** The params that the member's apps have as their windows. */
+export function windowParamsOf(report: Report | undefined): readonly string[] {
+  return report === undefined ? [] : windowsOf(report).flatMap((window) => window?.param ?? []);
+}
+
+/** The apps that may follow one of these params, and whose maintenance window is closed. */
+export function appsWithClosedWindow(
+  report: Report | undefined,
+  names: readonly string[],
+): readonly ListedApp[] {
+  return ((report && listedAppsOf(report))?.apps ?? []).filter(
+    (app) => app.window?.opensAt !== undefined && names.some((name) => mayFollow(app, name)),
+  );
+}
+
+/** When the window `never` opens. A freeze is reported as a closed window with this date, so that earlier releases read it too. */
+export const neverOpens = '9999-12-31T23:59:59+00:00';
+
+/** Whether a change of these params would wait for a window that is set to `never`, and leaves that window as it is. */
+export function isFrozen(report: Report | undefined, names: readonly string[]): boolean {
+  return appsWithClosedWindow(report, names).some(
+    ({ window }) => window?.opensAt === neverOpens && !names.includes(window.param),
+  );
+}
+
+export function mayFollow(listed: ListedApp, name: string): boolean {
+  const { app, follows, alsoFollows = '' } = listed;
+  return name === paramOfApp(app) || !hasAllParams(listed) || listsName(follows + alsoFollows, name);
+}
+
+/** `Thu 2026-05-07 19:00 +12:00`, in the member's local time like its window. */
+export function openingText(opensAt: string): string {
+  if (opensAt === neverOpens) return 'never';
+  const date = opensAt.slice(0, 10);
+  return `${new Date(date).toUTCString().slice(0, 3)} ${date} ${opensAt.slice(11, 16)} ${opensAt.slice(19)}`;
+}
+
+export function appsAwaitingWindow(
+  troubles: readonly { readonly app: string; readonly code: string }[],
+): readonly string[] {
+  return troubles.flatMap(({ app, code }) => (code === 'window-closed' ? [app] : []));
+}
+
+export type WaitingApp = { readonly app: string; readonly fingerprint: string; readonly label: string };
+
+const commandsMax = 10;
+
+// i[impl window.hurry]
+/** The narrowest commands that skip these waits. Other hours would also let every other app with that window change. */
+export function hurryCommands(waiting: readonly WaitingApp[]): string {
+  const commands = waiting.map(({ app, ...member }) => ctlStep('retry', app, '--on', member).text).sort();
+  const more = commands.length > commandsMax ? ` and ${commands.length - commandsMax} more like these` : '';
+  return commands.slice(0, commandsMax).join(', ') + more;
+}

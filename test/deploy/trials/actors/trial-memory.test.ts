@@ -1,0 +1,42 @@
+/** How a new leader reads a long history for the trials that failed before its term. */
+import { expect, it } from 'vitest';
+import type { GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { PublishRequest } from '../../../../machines/publisher/publisher-events.ts';
+import {
+  failuresKnown,
+  scanHistory,
+  trialNotesAfter,
+} from '../../../../src/deploy/trials/actors/trial-memory.ts';
+import { toJson } from '../../../../src/protocol/index.ts';
+import type { Payload } from '../../../../src/protocol/types.ts';
+import { example } from '../../../protocol/fixtures.ts';
+import { createPureSigner } from '../../../support/pure-signer.ts';
+
+// g[verify trial.inherited]
+it('a publish reads no history of large versions, and a scan reads one version in each turn', () => {
+  const signer = createPureSigner('07'.repeat(32));
+  const set = [{ name: 'release', kind: 'text' as const, value: 'bad' }];
+  const trial = { id: 2, since: 2, members: [], bake_secs: 1, promotes: true, set, unset: [] };
+  const history = [example({ seq: 3 }), example({ seq: 2, trial })];
+  let [notes, reads] = [{}, 0];
+  const store = {
+    notes: () => notes,
+    keepNotes: (kept: object) => {
+      notes = kept;
+    },
+    historyHeads: () => history,
+    history: ({ beforeSeq }: { beforeSeq: number }) => {
+      reads += 1;
+      return history
+        .filter(({ seq }) => seq < beforeSeq)
+        .map((one) => ({ signed: { payload: toJson(one) } }));
+    },
+  };
+  const ports = { signer, store } as unknown as GrovePorts;
+  const params = [{ name: 'bulk', kind: 'text' as const, value: 'x'.repeat(3_000_000) }];
+  const terms = [{ grant: {} }];
+  const held = { ...example({ seq: 4, leader_fp: signer.fingerprint, params }), terms } as unknown as Payload;
+  trialNotesAfter(ports, { change: { kind: 'republish' } } as PublishRequest, held, held, () => undefined);
+  expect(Array.from(scanHistory(ports, held), () => reads)).toEqual([0, 1]);
+  expect([failuresKnown(ports, held), reads]).toMatchObject([[{ name: 'release', trial: 2 }], 2]);
+});
