@@ -1,7 +1,7 @@
 /** Creates the ports for apps: commands, files, signals and the key of the secrets. */
 
 import { resolve } from 'node:path';
-import type { GrovePorts } from '../../actors/index.ts';
+import type { DeployPorts } from '../deploy/actors/resources.ts';
 import { createAppActions, createHookRunner, KeptFiles, openAppChanges } from '../deploy/apps/index.ts';
 import { systemCopiesAt, systemFilesAt, untrustedPath } from '../deploy/helper/index.ts';
 import type { FileSeals } from '../deploy/ports.ts';
@@ -15,8 +15,8 @@ import { systemClock } from './system-ports.ts';
 const dataDirectoryVariable = 'SEEDLING_DATA_DIR';
 
 export interface AppPorts {
-  readonly ports: Pick<GrovePorts, 'runner' | 'actions' | 'secrets' | 'verifier'> &
-    Pick<GrovePorts, 'changes'>;
+  readonly ports: Pick<DeployPorts, 'runner' | 'actions' | 'secrets' | 'verifier'> &
+    Pick<DeployPorts, 'changes'>;
   /** What people had written into files that apps write. */
   readonly kept: KeptFiles;
   readonly system: SystemApps;

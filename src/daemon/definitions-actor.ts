@@ -2,7 +2,8 @@
  * Decides when the definitions of `apps_dir` are applied: when the apps begin to run, and again where an earlier try was refused.
  * The directory's record outlives this actor, so `reload` calls it directly, and gets its answer also while the actor is replaced.
  */
-import { callbackActor, type GroveSystem } from '../../actors/index.ts';
+import { callbackActor } from '../../actors/index.ts';
+import type { DeploySystem } from '../deploy/system.ts';
 import type { AppsControl } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { type DefinitionsDirectory, definitionsRetryMs } from './definitions-directory.ts';
@@ -13,7 +14,7 @@ interface DefinitionsParts {
   readonly definitions: DefinitionsDirectory;
   readonly systemApps: SystemApps;
   readonly apps: AppsControl;
-  readonly supervisor: GroveSystem['supervisor'];
+  readonly supervisor: DeploySystem['supervisor'];
   readonly clock: Clock;
   readonly log: NodeLog;
 }

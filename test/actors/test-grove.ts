@@ -2,12 +2,7 @@
 
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
-import {
-  createGroveSystem,
-  type GroveSystem,
-  type GroveSystemOptions,
-  type SettledRequest,
-} from '../../actors/index.ts';
+import { createGroveSystem, type GroveSystemOptions, type SettledRequest } from '../../actors/index.ts';
 import type { ActorFailure } from '../../machines/index.ts';
 import { rolloutOf } from '../../src/daemon/control/rollout.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
@@ -15,6 +10,7 @@ import { findProblems } from '../../src/daemon/problems/problems.ts';
 import type { AppAsk } from '../../src/deploy/apps/rules/app-types.ts';
 import { brotli } from '../../src/deploy/files/brotli.ts';
 import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
+import type { DeploySystem } from '../../src/deploy/system.ts';
 import type { Rollout } from '../../src/operator/index.ts';
 import type {
   Clock,
@@ -170,7 +166,7 @@ export class TestNode {
   readonly transport: MemoryTransport;
   readonly hooks: SimulatedHooks;
   readonly secrets = new SimulatedSecrets();
-  readonly system: GroveSystem;
+  readonly system: DeploySystem;
   readonly startedMs: number;
   /** Every event since the start. */
   readonly events: StoredEvent[] = [];

@@ -1,6 +1,6 @@
 /** The checks of levels and trials find nothing in a sound grove, and each finds planted mistakes. */
 import { describe, expect, it } from 'vitest';
-import type { GrovePorts } from '../../actors/index.ts';
+import type { DeployPorts } from '../../src/deploy/actors/resources.ts';
 import type { PayloadCommit } from '../../src/ports/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
 import { unfollowed } from '../../src/simulation/checks/values-by-the-rules.ts';
@@ -45,7 +45,7 @@ function played(plan: Plan, prepare: (world: World) => void = () => {}) {
   return { greetings, found: violations.map(({ check, detail }) => `${check}: ${detail}`) };
 }
 
-function withPorts(number: number, change: (ports: GrovePorts, world: World) => Partial<GrovePorts>) {
+function withPorts(number: number, change: (ports: DeployPorts, world: World) => Partial<DeployPorts>) {
   return (world: World) => {
     world.mistakes = {
       ports: (node, ports) => (node.number === number ? { ...ports, ...change(ports, world) } : ports),

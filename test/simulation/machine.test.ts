@@ -1,6 +1,6 @@
 /** The check that judges by a modelled machine finds each step that is left out, in a plan that passes with the step. */
 import { expect, it } from 'vitest';
-import type { GrovePorts } from '../../actors/index.ts';
+import type { DeployPorts } from '../../src/deploy/actors/resources.ts';
 import type { Plan } from '../../src/simulation/plan/index.ts';
 import {
   firstShop,
@@ -19,7 +19,7 @@ const changing = (change: Partial<Shop>) => at(5_000, publishing({ ...first, ...
 
 function findings(
   played: { seed: number; plan?: Plan },
-  plant: (ports: GrovePorts) => void = () => {},
+  plant: (ports: DeployPorts) => void = () => {},
   scenario = modelledMachines,
 ): string {
   const { world, violations } = playScenario(scenario, {
@@ -69,7 +69,7 @@ it.each<[MachineMistake, Plan, string]>([
 
 // g[verify change.later-values]
 it.each([1, 2, 3])('the scenario of later values finds an undo that drops them, with seed %i', (seed) => {
-  const dropLaterValues = ({ changes }: GrovePorts) => {
+  const dropLaterValues = ({ changes }: DeployPorts) => {
     const { undo } = changes;
     changes.undo = ({ goodValues, ...request }, handler) =>
       undo({ ...request, values: goodValues ?? request.values }, handler);

@@ -1,5 +1,5 @@
 /** Mistakes that leave out a step between an app's files and its running service. Each one changes the ports of one process. */
-import type { GrovePorts } from '../../actors/index.ts';
+import type { DeployPorts } from '../../src/deploy/actors/resources.ts';
 
 export type MachineMistake = keyof typeof machineMistakes;
 
@@ -52,12 +52,12 @@ export const machineMistakes = {
       );
     };
   },
-} satisfies { readonly [mistake: string]: (ports: GrovePorts) => void };
+} satisfies { readonly [mistake: string]: (ports: DeployPorts) => void };
 
 /** The action succeeds without an effect. A file that is read in this way seems to be gone. */
 function doNothingFor(
   action: 'reloadUnits' | 'flushDisks' | 'readFile',
-  { actions, clock }: GrovePorts,
+  { actions, clock }: DeployPorts,
 ): void {
   actions[action] = (_request: unknown, done: (outcome: { ok: true; result: null }) => void) => {
     const timer = clock.setTimeout(() => done({ ok: true, result: null }), 1);

@@ -1,13 +1,14 @@
 /** The parts of a node that operator requests read from. */
-import type { GroveSystem } from '../../../actors/index.ts';
+
 import type { KeptFiles } from '../../deploy/apps/index.ts';
+import type { DeploySystem } from '../../deploy/system.ts';
 
 import type { Problem, RefusedMachine } from '../../operator/index.ts';
 import type { Clock, GroveStore, LinkTransport } from '../../ports/index.ts';
 import type { InvitedDials } from './invited-dials.ts';
 
 export interface ControlSources {
-  readonly system: GroveSystem;
+  readonly system: DeploySystem;
   readonly store: GroveStore;
   readonly clock: Clock;
   readonly ownFingerprint: string;

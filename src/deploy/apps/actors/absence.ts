@@ -5,11 +5,12 @@
  * decides: the versions up to that peer's were missed. A peer that does not lead may have been away too, so then dates count as well.
  */
 
-import type { GroveLog, GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { FirstGreeting } from '../../../ports/grove-notes.ts';
 import type { GroveStore } from '../../../ports/index.ts';
 import { parseTimestamp, payloadView } from '../../../protocol/index.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { AppRow } from '../../ports.ts';
 
 /** The clocks of the leader and a member may differ by this much on an ordinary day. */
@@ -48,14 +49,14 @@ function awaitedRestore(store: GroveStore, { definition }: AppRow) {
 }
 
 export class Absence {
-  readonly #ports: Pick<GrovePorts, 'store' | 'clock'>;
+  readonly #ports: Pick<DeployPorts, 'store' | 'clock'>;
   readonly #log: GroveLog;
   readonly #startedMs: number;
   /** The version on the disk at the start. */
   readonly #startSeq: number;
   #greeting: FirstGreeting | undefined;
 
-  constructor(ports: Pick<GrovePorts, 'store' | 'clock'>, log: GroveLog) {
+  constructor(ports: Pick<DeployPorts, 'store' | 'clock'>, log: GroveLog) {
     this.#ports = ports;
     this.#log = log;
     this.#startedMs = ports.clock.monotonicMs();

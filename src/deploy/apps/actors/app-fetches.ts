@@ -7,8 +7,8 @@
  * What must always hold: only a verified definition makes an app want a source. All of this follows from the store, so none is stored.
  */
 
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
 import { holdsField } from '../../../protocol/index.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import { type FetchTrouble, fetchTroubleOf } from '../../files/actors/fetch-progress.ts';
 import type { NodeSources } from '../../files/actors/node-sources.ts';
 import type { SourceTarget } from '../../files/actors/placing.ts';
@@ -29,14 +29,14 @@ import {
 import { assignmentOf } from './assigned-change.ts';
 
 export class AppFetches {
-  readonly #ports: Pick<GrovePorts, 'store' | 'host'>;
+  readonly #ports: Pick<DeployPorts, 'store' | 'host'>;
   readonly #sources: NodeSources;
   /** For each app that wants sources: those of the definition that it waited for at its last review, if any. */
   readonly #awaited = new Map<string, readonly ObjectRef[]>();
   /** The apps whose running operation is slow to put its files in place. */
   readonly #slowToPlace = new Set<string>();
 
-  constructor(ports: Pick<GrovePorts, 'store' | 'host'>, sources: NodeSources) {
+  constructor(ports: Pick<DeployPorts, 'store' | 'host'>, sources: NodeSources) {
     this.#ports = ports;
     this.#sources = sources;
   }

@@ -1,9 +1,10 @@
 /** What the actors of a node's apps share. Values and the output of commands stay here, because events are visible on the page. */
 
 import type { AnyActorLogic, AnyActorRef } from 'xstate';
-import type { GroveLog, GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { LinkTable } from '../../../../actors/links/link-table.ts';
 import type { RequestActor } from '../../../protocol/types.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import { NodeSources } from '../../files/actors/node-sources.ts';
 import type { ChangeOutcome } from '../../ports.ts';
 import { Bystanders } from '../../trials/actors/bystanders.ts';
@@ -85,7 +86,7 @@ export interface AppResources {
 }
 
 export function createAppResources(
-  ports: GrovePorts,
+  ports: DeployPorts,
   log: GroveLog,
   links: LinkTable,
   sources = new NodeSources(ports, {}),

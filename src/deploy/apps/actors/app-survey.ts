@@ -3,9 +3,9 @@
  * change.
  */
 
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
 import { hideSecrets } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { AppRow, Comparison } from '../../ports.ts';
 import {
   type AppDefinition,
@@ -73,7 +73,7 @@ export interface AppSurvey {
   shared(rows: readonly AppRow[]): readonly SharedTarget[];
 }
 
-export function createAppSurvey(ports: GrovePorts): AppSurvey {
+export function createAppSurvey(ports: DeployPorts): AppSurvey {
   return {
     difference: (row) => differenceOf(ports, row),
     preview: (definition) => previewOf(ports, definition),
@@ -85,7 +85,7 @@ export function createAppSurvey(ports: GrovePorts): AppSurvey {
   };
 }
 
-function emptyRequired(ports: GrovePorts, row: AppRow): readonly string[] {
+function emptyRequired(ports: DeployPorts, row: AppRow): readonly string[] {
   const names = row.definition.params.filter(({ required }) => required).map(({ name }) => name);
   if (names.length === 0) return [];
   const { values } = readApp({ ports }, row);
@@ -93,7 +93,7 @@ function emptyRequired(ports: GrovePorts, row: AppRow): readonly string[] {
 }
 
 // i[impl app.runs-with] g[impl apps.secret-hidden]
-function runsWith(ports: GrovePorts, row: AppRow): AppValues {
+function runsWith(ports: DeployPorts, row: AppRow): AppValues {
   if (!row.installed) return {};
   const wanted = effectiveValues(row.definition, readApp({ ports }, row).values);
   const running = runningValues({ ports }, row) ?? {};
@@ -103,7 +103,7 @@ function runsWith(ports: GrovePorts, row: AppRow): AppValues {
 }
 
 // g[impl apps.diff]
-async function differenceOf(ports: GrovePorts, row: AppRow): Promise<AppDifference> {
+async function differenceOf(ports: DeployPorts, row: AppRow): Promise<AppDifference> {
   const held = readApp({ ports }, row);
   const plan = planChange(held, [], null);
   const { files, unit } = await compare(ports, held);
@@ -119,7 +119,10 @@ function systemctlWords({ action, unit }: AppRestart): string {
 }
 
 // g[impl apps.preview]
-async function previewOf(ports: GrovePorts, definition: AppDefinition): Promise<Result<AppPreview, Refusal>> {
+async function previewOf(
+  ports: DeployPorts,
+  definition: AppDefinition,
+): Promise<Result<AppPreview, Refusal>> {
   const app = definition.name;
   const row = ports.store.apps.app(app);
   if (row === null) return previewNew(ports, definition);
@@ -157,7 +160,7 @@ async function previewOf(ports: GrovePorts, definition: AppDefinition): Promise<
 }
 
 async function previewNew(
-  ports: GrovePorts,
+  ports: DeployPorts,
   definition: AppDefinition,
 ): Promise<Result<AppPreview, Refusal>> {
   const follows = Object.entries(definition.follow ?? {});
@@ -227,7 +230,7 @@ function runsOf(
  * definition in force, which a new definition may drop while the file still contains them.
  */
 async function compare(
-  ports: GrovePorts,
+  ports: DeployPorts,
   held: HeldApp,
   earlierSecrets: readonly string[] = [],
 ): Promise<Pick<AppDifference, 'files' | 'unit'>> {

@@ -1,6 +1,6 @@
 /** Runs the `diagnose` commands of this node's apps, or describes the node, at a bounded rate. The output goes to the caller alone, and is never stored. */
 
-import type { GroveLog, GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import {
@@ -17,6 +17,7 @@ import {
   utf8Length,
   withFailedRun,
 } from '../../../protocol/index.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../ports.ts';
 import { type AppValues, appValueProblem, hiddenTail } from '../rules/index.ts';
 import { failedOutputs } from './app-list.ts';
@@ -26,7 +27,7 @@ import { memberSecrets } from './member-secrets.ts';
 
 export type DiagnoseNeeds = {
   readonly log: GroveLog;
-  readonly ports: Pick<GrovePorts, 'store' | 'secrets' | 'changes' | 'clock' | 'signer' | 'host'>;
+  readonly ports: Pick<DeployPorts, 'store' | 'secrets' | 'changes' | 'clock' | 'signer' | 'host'>;
 };
 type Done = (result: DiagnosisResult) => void;
 

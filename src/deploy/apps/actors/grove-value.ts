@@ -1,6 +1,5 @@
 /** Decrypts secret grove params for the apps that follow them. An app's secret is encrypted again before it is stored. */
 
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
 import { ownKeyOf } from '../../../../actors/payloads/secret-sealer.ts';
 import {
   awaitsKey,
@@ -17,13 +16,14 @@ import {
   wrappedFor,
 } from '../../../protocol/index.ts';
 import type { Param, Payload, SealedValue } from '../../../protocol/types.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { PendingMapping } from '../../ports.ts';
 import type { AppPlan, GroveValue, HeldApp, WaitingValue } from '../rules/index.ts';
 
 // g[impl secret.for-apps]
 /** A stored grove param with the value that apps get: a secret is decrypted, or marked as unreadable. */
 export function groveValueOf<Row extends Param>(
-  { ports }: { readonly ports: Pick<GrovePorts, 'store' | 'signer'> },
+  { ports }: { readonly ports: Pick<DeployPorts, 'store' | 'signer'> },
   row: Row,
 ): Row & GroveValue {
   if (!isParamKind(row.kind) || !isSecretKind(row.kind)) return row;
@@ -45,7 +45,7 @@ const openedBy = memoized((_signer: object) => new WeakMap<SealedValue, string>(
 
 // g[impl secret.unreadable]
 /** The secrets that this node cannot open: `db-token`, `tls-key on north`. */
-export function unreadableSecrets(ports: Pick<GrovePorts, 'signer'>, payload: Payload): readonly string[] {
+export function unreadableSecrets(ports: Pick<DeployPorts, 'signer'>, payload: Payload): readonly string[] {
   const opened = openedBy(ports.signer);
   const isReadable = (secret: SealedValue) => {
     const key = wrappedFor(payload, secret, ports.signer.fingerprint);
@@ -62,7 +62,7 @@ export function unreadableSecrets(ports: Pick<GrovePorts, 'signer'>, payload: Pa
 
 /** Null when this node cannot open the secret. */
 export function secretText(
-  { signer }: Pick<GrovePorts, 'signer'>,
+  { signer }: Pick<DeployPorts, 'signer'>,
   payload: Payload,
   secret: SealedValue,
 ): string | null {
@@ -72,7 +72,7 @@ export function secretText(
 
 /** This node's value of a param in a payload, leaving its trial aside. Null: it has none, or cannot open the secret. */
 export function untriedText(
-  ports: Pick<GrovePorts, 'signer'>,
+  ports: Pick<DeployPorts, 'signer'>,
   { trial: _trial, ...payload }: Payload,
   param: string,
 ): string | null {
@@ -82,7 +82,7 @@ export function untriedText(
 
 /** The mappings of an app that wait for a value, with the values that it gets. */
 export function pendingValues(
-  parts: { readonly ports: Pick<GrovePorts, 'store' | 'signer'> },
+  parts: { readonly ports: Pick<DeployPorts, 'store' | 'signer'> },
   app: string,
 ): readonly (PendingMapping & WaitingValue)[] {
   return parts.ports.store.apps.pendingOf(app).map((pending) => {
@@ -94,7 +94,7 @@ export function pendingValues(
 // g[impl mapping.secret-awaited]
 /** The secrets that the app follows after `plan`, and whose key the leader has yet to publish for this member. */
 export function awaitedSecrets(
-  parts: { readonly ports: Pick<GrovePorts, 'store' | 'signer'> },
+  parts: { readonly ports: Pick<DeployPorts, 'store' | 'signer'> },
   { definition, mappings }: HeldApp,
   plan: AppPlan,
 ): readonly string[] {

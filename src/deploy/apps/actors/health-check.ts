@@ -1,7 +1,8 @@
 /** One health check of an app: the state that it is about, and where its result is listed. */
 
-import type { GroveLog, GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { AppRow, ChangeOutcome, ConfirmRequest } from '../../ports.ts';
 import { isAtRest } from '../../trials/actors/own-trial.ts';
 import {
@@ -24,7 +25,7 @@ import { knownSecrets, readApp } from './app-values.ts';
 import { knownLastGood, undoTargetOf } from './last-good.ts';
 
 export interface CheckNeeds {
-  readonly ports: Pick<GrovePorts, 'store' | 'secrets'>;
+  readonly ports: Pick<DeployPorts, 'store' | 'secrets'>;
   readonly log: GroveLog;
 }
 

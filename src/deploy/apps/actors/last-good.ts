@@ -1,6 +1,6 @@
 /** Reads an app's last good definition and values, and copies them before something unconfirmed takes their place. */
 
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { AppRow } from '../../ports.ts';
 import {
   type AppDefinition,
@@ -25,7 +25,7 @@ import {
 import { goodStampOf, isSecret, readApp, stampOf } from './app-values.ts';
 import { keptValues } from './later-values.ts';
 
-type GoodNeeds = { readonly ports: Pick<GrovePorts, 'store' | 'secrets'> };
+type GoodNeeds = { readonly ports: Pick<DeployPorts, 'store' | 'secrets'> };
 
 /** An app's last good state, in the form of a request to the port for changes. */
 export interface LastGood {

@@ -10,7 +10,6 @@
  */
 
 import type { AnyActorRef } from 'xstate';
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
 import { type Inbox, inboxOf } from '../../../../actors/inbox.ts';
 import type { LinkTable } from '../../../../actors/links/link-table.ts';
 import { noticesOf } from '../../../../actors/notice-board.ts';
@@ -18,6 +17,7 @@ import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
 import type { AddressRow, Link } from '../../../ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../../protocol/index.ts';
 import type { Result } from '../../../protocol/types.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../rules/index.ts';
 
 type Cancel = () => void;
@@ -37,7 +37,7 @@ const answerTimeoutMs = 8_000;
 
 // g[impl change.link]
 export class LinkProbes {
-  readonly #ports: Pick<GrovePorts, 'transport' | 'store' | 'clock'>;
+  readonly #ports: Pick<DeployPorts, 'transport' | 'store' | 'clock'>;
   readonly #links: LinkTable;
   /** By id of the request. */
   readonly #asked = new Map<number, (linkId: string, reached: boolean) => void>();
@@ -45,7 +45,7 @@ export class LinkProbes {
   /** A peer has made a new connection to this node before a change. The inbound links that an undone change cut may not be back yet. */
   #wasDialled = false;
 
-  constructor(ports: Pick<GrovePorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
+  constructor(ports: Pick<DeployPorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
     this.#ports = ports;
     this.#links = links;
   }

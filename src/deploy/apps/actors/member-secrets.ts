@@ -3,13 +3,13 @@
  * because the marks in the output would let a key that only publishes test guesses at them.
  */
 
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
 import { isParamKind, isSecretKind } from '../../../protocol/index.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { AppDefinition } from '../rules/index.ts';
 import { isSecret, knownSecrets, openSecrets, readApp } from './app-values.ts';
 import { groveValueOf } from './grove-value.ts';
 
-type SecretNeeds = { readonly ports: Pick<GrovePorts, 'store' | 'secrets' | 'signer'> };
+type SecretNeeds = { readonly ports: Pick<DeployPorts, 'store' | 'secrets' | 'signer'> };
 
 // g[impl diagnose.hidden]
 export function memberSecrets(needs: SecretNeeds): readonly string[] {

@@ -1,14 +1,14 @@
 /** Which releases have migrated this machine's data, and whether the leader has gone back behind one of them. */
 
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
 import { leftFor, shortDigest } from '../../../protocol/index.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { AppRow } from '../../ports.ts';
 import type { AppDefinition } from '../rules/index.ts';
 
 /** Of all apps together. */
 const migratedMax = 256;
 
-export function noteMigrated(store: GrovePorts['store'], { signed }: AppDefinition): void {
+export function noteMigrated(store: DeployPorts['store'], { signed }: AppDefinition): void {
   if (signed === undefined) return;
   const digests = new Set([shortDigest(signed.digest), ...(store.notes().migrated ?? [])]);
   store.keepNotes({ migrated: [...digests].slice(0, migratedMax) });
@@ -16,7 +16,7 @@ export function noteMigrated(store: GrovePorts['store'], { signed }: AppDefiniti
 
 // g[impl apps.return-mark]
 /** Whether the app's wanted release is marked as a return from one that has migrated here. */
-export function hasNewerData(store: GrovePorts['store'], { definition, lastGood }: AppRow): boolean {
+export function hasNewerData(store: DeployPorts['store'], { definition, lastGood }: AppRow): boolean {
   const payload = definition.migrate && store.inForce()?.payload;
   if (payload === undefined || definition.signed === undefined) return false;
   // The note lacks the last good release after a healing, and if Grove 0.8.0 has run it.

@@ -3,7 +3,7 @@
  * not run the apps. So the list is stored in the database. Losing the list only makes the next transfer larger.
  */
 
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import {
   type AppSource,
   BaseFinder,
@@ -34,7 +34,7 @@ export type SearchBases = (sketch: Sketch) => Generator<void, readonly string[]>
 
 // g[impl transfer.bases]
 export class EarlierSources {
-  readonly #ports: Pick<GrovePorts, 'store' | 'blocks'>;
+  readonly #ports: Pick<DeployPorts, 'store' | 'blocks'>;
   readonly #sources: NodeSources;
   #named: readonly AppSource[] = [];
   /** Null until the note is read. */
@@ -42,7 +42,7 @@ export class EarlierSources {
   /** For the running fetches. */
   readonly #pairings = new Map<Holding, Pairing>();
 
-  constructor(ports: Pick<GrovePorts, 'store' | 'blocks'>, sources: NodeSources) {
+  constructor(ports: Pick<DeployPorts, 'store' | 'blocks'>, sources: NodeSources) {
     this.#ports = ports;
     this.#sources = sources;
   }

@@ -5,7 +5,6 @@
  * as `failed-releases.ts` does with definitions. The list decides nothing on a member.
  */
 
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
 import type { FailedInForce, GroveNotes } from '../../../ports/index.ts';
 import {
   allValues,
@@ -23,11 +22,12 @@ import {
   withoutTrial,
 } from '../../../protocol/index.ts';
 import type { Payload, Value } from '../../../protocol/types.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import { blamesAny, isSameFailure, mayFollow, troublesOf } from '../../rules.ts';
 import { digestIn } from '../../trials/actors/trial-memory.ts';
 import type { ReportSources } from './release-witnesses.ts';
 
-type Ports = Pick<GrovePorts, 'store' | 'signer'>;
+type Ports = Pick<DeployPorts, 'store' | 'signer'>;
 
 /** More than the history has versions. */
 const failedMax = 256;

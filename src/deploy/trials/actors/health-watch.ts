@@ -3,10 +3,11 @@
  * It counts the trial's setbacks, and runs no check itself.
  */
 
-import type { GroveLog, GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { Timer } from '../../../../actors/timers.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import type { HealthReader } from '../../apps/actors/health-records.ts';
 import {
   type AppFailure,
@@ -19,7 +20,7 @@ import { setbackSpanMs, setbacksMax } from '../../rules.ts';
 import { isSetback, type OwnTrial, triedMappings } from './own-trial.ts';
 
 interface HealthParts {
-  readonly ports: Pick<GrovePorts, 'store' | 'clock'>;
+  readonly ports: Pick<DeployPorts, 'store' | 'clock'>;
   readonly log: GroveLog;
   readonly healthRecords: HealthReader;
 }

@@ -12,11 +12,12 @@
  * changing until then.
  */
 
-import type { GroveLog, GrovePorts } from '../../../../actors/grove-ports.ts';
+import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { Timer } from '../../../../actors/timers.ts';
 import { parseTimestamp } from '../../../protocol/index.ts';
+import type { DeployPorts } from '../../actors/resources.ts';
 import { Absence } from '../../apps/actors/absence.ts';
 import { restartRequest } from '../../apps/actors/own-retries.ts';
 import {
@@ -58,7 +59,7 @@ const frozen: WindowState = { is: 'closed', untilMs: Date.parse(neverOpens), ope
 
 export class AppWindows {
   readonly absence: Absence;
-  readonly #ports: Pick<GrovePorts, 'store' | 'clock' | 'host' | 'signer'>;
+  readonly #ports: Pick<DeployPorts, 'store' | 'clock' | 'host' | 'signer'>;
   readonly #log: GroveLog;
   #owner: { readonly timer: Timer; readonly changed: () => void } | null = null;
   /** The windows at the last look, as JSON. */
@@ -66,7 +67,7 @@ export class AppWindows {
   /** By app: the version for which it has decided to wait. Every waiting app decides anew after a start. */
   readonly #decidedSeq = new Map<string, number>();
 
-  constructor(ports: Pick<GrovePorts, 'store' | 'clock' | 'host' | 'signer'>, log: GroveLog) {
+  constructor(ports: Pick<DeployPorts, 'store' | 'clock' | 'host' | 'signer'>, log: GroveLog) {
     this.#ports = ports;
     this.#log = log;
     this.absence = new Absence(ports, log);

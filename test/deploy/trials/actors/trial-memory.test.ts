@@ -1,7 +1,7 @@
 /** How a new leader reads a long history for the trials that failed before its term. */
 import { expect, it } from 'vitest';
-import type { GrovePorts } from '../../../../actors/grove-ports.ts';
 import type { PublishRequest } from '../../../../machines/publisher/publisher-events.ts';
+import type { DeployPorts } from '../../../../src/deploy/actors/resources.ts';
 import {
   failuresKnown,
   scanHistory,
@@ -32,7 +32,7 @@ it('a publish reads no history of large versions, and a scan reads one version i
         .map((one) => ({ signed: { payload: toJson(one) } }));
     },
   };
-  const ports = { signer, store } as unknown as GrovePorts;
+  const ports = { signer, store } as unknown as DeployPorts;
   const params = [{ name: 'bulk', kind: 'text' as const, value: 'x'.repeat(3_000_000) }];
   const terms = [{ grant: {} }];
   const held = { ...example({ seq: 4, leader_fp: signer.fingerprint, params }), terms } as unknown as Payload;
