@@ -163,7 +163,7 @@ describe('the check of imports', () => {
       'src/daemon/a.ts',
       "import { type A, b } from '../store/open.ts';",
     ],
-    ['a value of a contract file', 'actors/a.ts', "import { b } from '../src/operator/control.ts';"],
+    ['a value of a contract file', 'actors/a.ts', "import { b } from '../src/operator/served-node.ts';"],
     ['a file in no layer', 'src/elsewhere/a.ts', 'export const a = 1;'],
   ])('finds %s', (_title, path, text) => {
     expect(checkImports(treeOf({ [path]: `${text}\n` }))).toEqual([
@@ -173,7 +173,7 @@ describe('the check of imports', () => {
 
   it('lets types of contracts, doors and files of the same layer pass', () => {
     const text = [
-      "import type { NodeControl } from '../src/operator/control.ts';",
+      "import type { NodeControl } from '../src/operator/served-node.ts';",
       "import type { Json } from '../src/protocol/types.ts';",
       "import { limits } from '../src/protocol/index.ts';",
       "import { b } from './b.ts';",

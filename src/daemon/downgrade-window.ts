@@ -8,8 +8,8 @@ import { existsSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { isCode, readTextFile } from '../files/index.ts';
 import type { Problem } from '../operator/index.ts';
+import type { ControlSources } from '../operator/node-view.ts';
 import { formatTimestamp, parseTimestamp, problemOf } from '../protocol/index.ts';
-import type { ControlSources } from './control/control-sources.ts';
 
 const fileName = 'may-go-back';
 const bytesMax = 256;

@@ -17,14 +17,16 @@
  * Everything but the last line needs a session. Without one the answer is 401, `{"error":{code:"unauthorized",…}}`; a foreign
  * Host or Origin gets 403, a body over the bound of a request 413. HTTP errors below /api have the shape of an operator's error.
  */
+
+import type { TrialStatus } from '../deploy/trials/methods/results.ts';
 import type { ResultOf } from '../operator/contract/methods.ts';
-import type { MemberStanding, PeerStatus, RolloutSentence, SharedFailure } from '../operator/control.ts';
 import type { Role } from '../operator/roles.ts';
-import type { TrialStatus } from '../operator/trial-control.ts';
+import type { MemberStanding, PeerStatus, RolloutSentence, SharedFailure } from '../operator/served-node.ts';
 import type { RouteView, TreeView } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
 export type { EventType } from '../../machines/event-types.ts';
+export type { TrialStatus } from '../deploy/trials/methods/results.ts';
 export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
 export type {
   GroveState,
@@ -32,8 +34,7 @@ export type {
   PeerStatus,
   RolloutSentence,
   SharedFailure,
-} from '../operator/control.ts';
-export type { TrialStatus } from '../operator/trial-control.ts';
+} from '../operator/served-node.ts';
 export type { HistoryChange, Json, RequestActor };
 
 export const contractVersion = 1;

@@ -3,8 +3,8 @@
  * their own, so the number of series does not grow with a healthy grove.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
+import type { FleetTroubles } from '../deploy/apps/methods/fleet-results.ts';
 import { residentBytes } from '../files/index.ts';
-import type { FleetTroubles } from '../operator/fleet-control.ts';
 import type {
   GroveState,
   GroveStatus,

@@ -1,7 +1,7 @@
 /** What follows every revocation, also one by `--replace`: the ways by which the machine could come back are closed or named. */
 import type { Named } from '../text/index.ts';
-import type { AfterRemoval } from './contract/results.ts';
 import type { MethodCall } from './method.ts';
+import type { AfterRemoval } from './results.ts';
 
 // g[impl removal.token] g[impl removal.recovery-key-origin]
 /** Returns the answer with the fields and notes about the removed members. */

@@ -1,8 +1,8 @@
 /** Refuses every change while an upgrade may still put the node's earlier data back. See `src/daemon/downgrade-window.ts`. */
 import type { Json } from '../protocol/types.ts';
 import { entries } from './contract/methods.ts';
-import type { Problem } from './control.ts';
 import { type Refused, refuse } from './errors.ts';
+import type { Problem } from './served-node.ts';
 
 // i[impl daemon.downgrade-window]
 export function refuseInDowngradeWindow(problem: Problem | null): Refused | null {

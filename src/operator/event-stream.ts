@@ -2,7 +2,7 @@
 import type { EventDelivery } from '../ports/index.ts';
 import type { StoredEvent } from '../ports/store.ts';
 import type { Connection } from '../transport/types.ts';
-import type { NodeControl } from './control.ts';
+import type { NodeControl } from './served-node.ts';
 import { whoAsked } from './who-asked.ts';
 
 export interface EventsWanted {

@@ -1,8 +1,8 @@
 /** Finds the member that an operator named by label or fingerprint, for all methods and commands. */
 import type { Refusal, Result } from '../protocol/types.ts';
 import type { Named } from '../text/index.ts';
-import type { NodeControl } from './control.ts';
 import { findNamed } from './find-named.ts';
+import type { NodeControl } from './served-node.ts';
 
 // i[impl grove.member-names]
 /** `text` is its label, its fingerprint, or the beginning of its fingerprint. */

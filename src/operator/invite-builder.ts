@@ -10,7 +10,7 @@ import {
   refusalOf,
 } from '../protocol/index.ts';
 import type { Json, Refusal, Result } from '../protocol/types.ts';
-import type { NodeControl, PeerStatus } from './control.ts';
+import type { NodeControl, PeerStatus } from './served-node.ts';
 
 const ownAddressesMax = 8;
 /** Members before the node's private addresses. More would push those out of the invite. */

@@ -7,10 +7,10 @@
 
 import type { Making } from '../ports/key-makings.ts';
 import type { Named } from '../text/index.ts';
-import type { KeyLegacy } from './contract/results.ts';
 import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import type { MethodCall } from './method.ts';
+import type { KeyLegacy } from './results.ts';
 
 export interface RevokedKey extends Named, KeyLegacy {}
 

@@ -4,15 +4,15 @@ import type * as z from 'zod';
 import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/types.ts';
 import { contract, type MethodName, type ParamsOf, type ResultOf } from './contract/methods.ts';
-import type { Surroundings } from './contract/results.ts';
-import type { NodeControl } from './control.ts';
 import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
+import type { Surroundings } from './results.ts';
 import type { Role } from './roles.ts';
 import { ownWords } from './schema-words.ts';
 import { refuseShape } from './schemas.ts';
+import type { NodeControl } from './served-node.ts';
 
 export type { Surroundings };
 

@@ -16,8 +16,8 @@ import {
   withLevels,
 } from '../protocol/index.ts';
 import type { Change, Payload, Refusal, Secret } from '../protocol/types.ts';
-import type { Changed, SecretAdvice } from './contract/results.ts';
-import type { NodeControl } from './control.ts';
+import type { Changed, SecretAdvice } from './results.ts';
+import type { NodeControl } from './served-node.ts';
 
 /**
  * Call it before a change of members or leaders, and the result after it: that gives the fields of the answer about readers of secrets.

@@ -14,8 +14,8 @@ import {
   printable,
 } from '../protocol/index.ts';
 import type { Named } from '../text/index.ts';
-import type { MemberStanding, NodeControl, PeerStatus } from './control.ts';
 import type { Refused } from './errors.ts';
+import type { MemberStanding, NodeControl, PeerStatus } from './served-node.ts';
 
 type KnownPeer = Pick<
   PeerStatus,

@@ -1,7 +1,7 @@
 /** Who asked for something, as answers and event lines say it. */
 
 import type { RequestActor } from '../protocol/types.ts';
-import type { AskedBy } from './contract/results.ts';
+import type { AskedBy } from './results.ts';
 
 // i[impl request.user]
 /** `actor` keeps the fields that programs know; the system's user stands beside it. */

@@ -4,12 +4,12 @@ import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
 import { createGroveSystem, type GroveSystemOptions, type SettledRequest } from '../../actors/index.ts';
 import type { ActorFailure } from '../../machines/index.ts';
-import { rolloutOf } from '../../src/daemon/control/rollout.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
 import { findProblems } from '../../src/daemon/problems/problems.ts';
 import type { AppAsk } from '../../src/deploy/apps/rules/app-types.ts';
 import { brotli } from '../../src/deploy/files/brotli.ts';
 import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import type { DeploySystem } from '../../src/deploy/system.ts';
 import type { Rollout } from '../../src/operator/index.ts';
 import type {

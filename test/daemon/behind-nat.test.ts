@@ -1,15 +1,15 @@
 /** Whole nodes in this process, whose leader cannot be dialled: invites and tokens name a closed port in its place. */
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import type { ControlSources } from '../../src/daemon/control/control-sources.ts';
-import { currentPayload } from '../../src/daemon/control/grove-view.ts';
 import { InvitedDials } from '../../src/daemon/control/invited-dials.ts';
 import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
 import { singleHubAdvice } from '../../src/daemon/problems/reach.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { enrolmentLimits } from '../../src/operator/enrolment/limits.ts';
 import { passingAlpn } from '../../src/operator/enrolment/passing-member.ts';
+import { currentPayload } from '../../src/operator/grove-view.ts';
 import { askToEnrol, connectOver } from '../../src/operator/index.ts';
+import type { ControlSources } from '../../src/operator/node-view.ts';
 import {
   decodeEnrolmentToken,
   decodeInvite,

@@ -2,9 +2,9 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { createAppsControl } from '../../src/daemon/control/apps-control.ts';
 import { DefinitionsDirectory } from '../../src/daemon/definitions-directory.ts';
 import { silentNodeLog } from '../../src/daemon/log.ts';
+import { createAppsControl } from '../../src/deploy/apps/methods/app-views.ts';
 import { StoreError } from '../../src/store/index.ts';
 import { TestGrove } from '../actors/test-grove.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';

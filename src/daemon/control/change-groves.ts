@@ -5,7 +5,10 @@ import { nanoid } from 'nanoid';
 import { foundingWork, joinInstead, type SettledRequest } from '../../../actors/index.ts';
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
+import { rolloutOf } from '../../deploy/rollouts/methods/rollout.ts';
+import { connectedPeers, currentPayload } from '../../operator/grove-view.ts';
 import type { GroveCommand, ResultOf } from '../../operator/index.ts';
+import type { ControlSources } from '../../operator/node-view.ts';
 import {
   type Accepting,
   accepts,
@@ -16,9 +19,6 @@ import {
   type Refused,
 } from '../../protocol/index.ts';
 import type { Change, RequestActor } from '../../protocol/types.ts';
-import type { ControlSources } from './control-sources.ts';
-import { connectedPeers, currentPayload } from './grove-view.ts';
-import { rolloutOf } from './rollout.ts';
 
 export function joinGrove(
   parts: ControlSources,

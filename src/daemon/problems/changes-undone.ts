@@ -1,5 +1,8 @@
 /** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
+
+import { currentPayload } from '../../operator/grove-view.ts';
 import type { Problem, ResultOf, UndoneVersion } from '../../operator/index.ts';
+import type { ControlSources } from '../../operator/node-view.ts';
 import type { ReplacedRow } from '../../ports/index.ts';
 import {
   exposesGroveKey,
@@ -12,8 +15,6 @@ import {
   type UndoneValue,
 } from '../../protocol/index.ts';
 import type { Change, Json, Member, Refusal, Result } from '../../protocol/types.ts';
-import type { ControlSources } from '../control/control-sources.ts';
-import { currentPayload } from '../control/grove-view.ts';
 import { dismissLoss } from './storage.ts';
 
 /** A wanted payload arrives within this time, and often shows that nothing was lost. */

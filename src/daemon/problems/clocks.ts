@@ -2,7 +2,10 @@
  * Lists a difference between the clocks of the leader and a member as a problem, on both. Either clock may be wrong.
  * A report may have waited on its way, so an old date alone proves nothing.
  */
+
+import { connectedPeers, currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Problem } from '../../operator/index.ts';
+import type { ControlSources } from '../../operator/node-view.ts';
 import {
   futureToleranceMs,
   parseTimestamp,
@@ -11,8 +14,6 @@ import {
   shortFingerprint,
 } from '../../protocol/index.ts';
 import { spanText } from '../../text/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
-import { connectedPeers, currentPayload, knownReports } from '../control/grove-view.ts';
 import { futurePayload } from './future-payload.ts';
 import { leaderClockAhead } from './leader-clock.ts';
 

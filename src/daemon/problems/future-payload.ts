@@ -1,7 +1,8 @@
 /** The newest payload of the leader that is dated in the future of this node's clock, and waits for its time. */
+
+import type { ControlSources } from '../../operator/node-view.ts';
 import type { ParkedPayload } from '../../ports/index.ts';
 import { StoreError } from '../../store/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
 
 /** Null also for an unreadable store, which is a problem of its own. */
 export function futurePayload({ store }: Pick<ControlSources, 'store'>): ParkedPayload | null {

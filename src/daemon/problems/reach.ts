@@ -1,5 +1,8 @@
 /** What a node knows of who can be dialled, for `status`, `doctor` and invites. */
+
+import { connectedPeers, knownAddresses } from '../../operator/grove-view.ts';
 import type { Advice, PeerStatus, Problem } from '../../operator/index.ts';
+import type { ControlSources } from '../../operator/node-view.ts';
 import {
   type BookRow,
   hasAnswered,
@@ -12,8 +15,6 @@ import {
   problemOf,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
-import type { ControlSources } from '../control/control-sources.ts';
-import { connectedPeers, knownAddresses } from '../control/grove-view.ts';
 
 /** After a link came up, the two nodes exchange addresses and try each other's peers within this time. */
 const settledMs = 10_000;

@@ -1,11 +1,11 @@
 /** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
 
+import { currentPayload } from '../../operator/grove-view.ts';
 import type { Problem } from '../../operator/index.ts';
+import { keptRecoveryKey } from '../../operator/kept-recovery-key.ts';
+import { leadingKeys } from '../../operator/next-leaders.ts';
+import type { ControlSources } from '../../operator/node-view.ts';
 import { problemOf, recoveryFileName, shortFingerprint } from '../../protocol/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
-import { currentPayload } from '../control/grove-view.ts';
-import { keptRecoveryKey } from '../control/kept-recovery-key.ts';
-import { leadingKeys } from '../control/next-leaders.ts';
 
 export function removalProblems(parts: ControlSources): readonly Problem[] {
   const {

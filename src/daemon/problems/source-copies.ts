@@ -1,10 +1,10 @@
 /** The sources that this node should hold for others and lacks, and those of which only the leader has a copy. */
 import { fetchTroubleOf } from '../../../actors/index.ts';
 import { assignedDefinition } from '../../deploy/apps/index.ts';
+import { currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Advice, Problem } from '../../operator/index.ts';
+import type { ControlSources } from '../../operator/node-view.ts';
 import { appOfParam, appValues, problemOf, unheldSources } from '../../protocol/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
-import { currentPayload, knownReports } from '../control/grove-view.ts';
 
 const problemsMax = 10;
 

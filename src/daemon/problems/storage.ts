@@ -1,6 +1,8 @@
 /** What a disk has done to this node or to a member, and the leader's dismissal of a member's loss. */
 import { openHealing } from '../../../actors/index.ts';
+import { currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Problem, ResultOf } from '../../operator/index.ts';
+import type { ControlSources } from '../../operator/node-view.ts';
 import {
   describeLostParts,
   healingOf,
@@ -10,8 +12,6 @@ import {
   type ReportedHealing,
   someOf,
 } from '../../protocol/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
-import { currentPayload, knownReports } from '../control/grove-view.ts';
 
 /** A healing without a loss is shown this long, because a disk that fails once fails again. */
 const shownMs = 7 * 24 * 60 * 60_000;

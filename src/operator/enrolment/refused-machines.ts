@@ -5,7 +5,7 @@
  * from which no stranger can push them out. Nothing is stored: a refused machine asks again within minutes.
  */
 import { formatTimestamp } from '../../protocol/index.ts';
-import type { RefusedMachine } from '../contract/results.ts';
+import type { RefusedMachine } from '../results.ts';
 import { enrolmentLimits } from './limits.ts';
 
 type Asking = Omit<RefusedMachine, 'asked_at'>;

@@ -1,16 +1,20 @@
 /** `/grove/params…`, `/grove/groups…`, `/grove/values`, `/grove/revert` and `/grove/trial…`: the params on their three levels, and trials. */
 
+import { withChangedFiles } from '../../deploy/releases/methods/changed-files.ts';
+import { revertSettings } from '../../deploy/releases/methods/revert.ts';
+import { rollBack } from '../../deploy/releases/methods/rollback.ts';
+import { undoVersion } from '../../deploy/releases/methods/undo.ts';
+import { applySettings, setParam, unsetParam } from '../../deploy/rollouts/methods/publish/apply.ts';
+import {
+  addToGroup,
+  moveBetweenGroups,
+  removeFromGroup,
+} from '../../deploy/rollouts/methods/publish/groups.ts';
+import { renameGroup } from '../../deploy/rollouts/methods/publish/rename-group.ts';
+import { restartApp, resumeApp, retryApps } from '../../deploy/rollouts/methods/retry.ts';
+import { readTrial, takeStep } from '../../deploy/trials/methods/steps.ts';
 import { implement, type Method } from '../method.ts';
-import { applySettings, setParam, unsetParam } from '../settings/apply.ts';
-import { withChangedFiles } from '../settings/changed-files.ts';
-import { addToGroup, moveBetweenGroups, removeFromGroup } from '../settings/groups.ts';
 import { readGroups, readParams, readProgress, readValues } from '../settings/read.ts';
-import { renameGroup } from '../settings/rename-group.ts';
-import { restartApp, resumeApp, retryApps } from '../settings/retry.ts';
-import { revertSettings } from '../settings/revert.ts';
-import { rollBack } from '../settings/rollback.ts';
-import { readTrial, takeStep } from '../settings/trial.ts';
-import { undoVersion } from '../settings/undo.ts';
 
 export const settingsMethods = [
   implement('/grove/params', ({ control }, request) => readParams(control, request)),

@@ -1,8 +1,8 @@
 /** Operator requests about apps, on a node with a simulated network and clock. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { createAppsControl } from '../../../src/daemon/control/apps-control.ts';
 import { findProblems } from '../../../src/daemon/problems/problems.ts';
-import type { AppsControl } from '../../../src/operator/app-control.ts';
+import { createAppsControl } from '../../../src/deploy/apps/methods/app-views.ts';
+import type { AppsControl } from '../../../src/deploy/apps/methods/results.ts';
 import { operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { appOf, create, map, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 

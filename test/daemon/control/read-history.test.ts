@@ -1,6 +1,6 @@
 /** Reading a long history while the node continues its work. */
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { readHistory } from '../../../src/daemon/control/read-history.ts';
+import { readHistory } from '../../../src/operator/read-history.ts';
 import type { GroveStore } from '../../../src/ports/index.ts';
 import { emptyDatabase } from '../../../src/simulation/world/genesis.ts';
 import { type NodeStore, openStore } from '../../../src/store/index.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stillFetching } from '../../../../src/cli/fetch-wait.ts';
 import { Patience } from '../../../../src/cli/patience.ts';
-import { fleetControl } from '../../../../src/daemon/control/fleet-control.ts';
+import { fleetControl } from '../../../../src/deploy/apps/methods/read-fleet.ts';
 import { type AppDefinition, debianArchitecture } from '../../../../src/deploy/apps/rules/index.ts';
 import { nodeBytes } from '../../../../src/deploy/files/actors/block-room.ts';
 import type { AppActions, DefinitionVerifier } from '../../../../src/deploy/ports.ts';

@@ -2,9 +2,9 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { actorOfApp, actuatorName } from '../../../../machines/index.ts';
-import { createAppsControl } from '../../../../src/daemon/control/apps-control.ts';
 import { storedApp } from '../../../../src/deploy/apps/actors/app-values.ts';
 import type { HealthRecords } from '../../../../src/deploy/apps/actors/health-records.ts';
+import { createAppsControl } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';

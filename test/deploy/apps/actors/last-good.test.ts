@@ -2,7 +2,7 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { actorOfApp } from '../../../../machines/index.ts';
-import { createAppsControl } from '../../../../src/daemon/control/apps-control.ts';
+import { createAppsControl } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { StoreError } from '../../../../src/store/index.ts';

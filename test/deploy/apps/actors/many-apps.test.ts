@@ -1,7 +1,7 @@
 /** What the leader knows of a site with 30 apps of 20 params each, whose reports pass a hub. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { changeControl } from '../../../../src/daemon/control/change-control.ts';
-import { fleetControl } from '../../../../src/daemon/control/fleet-control.ts';
+import { fleetControl } from '../../../../src/deploy/apps/methods/read-fleet.ts';
+import { changeControl } from '../../../../src/deploy/rollouts/methods/failed-on.ts';
 import { sharedSettings } from '../../../../src/simulation/reference-fleet.ts';
 import { SimulatedSigners } from '../../../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, TestGrove, type TestNode, until } from '../../../actors/test-grove.ts';

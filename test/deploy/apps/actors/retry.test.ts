@@ -1,8 +1,8 @@
 /** Whole nodes whose leader asks them to try again what they undid or failed. */
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { retriedMembers } from '../../../../src/daemon/control/retry-control.ts';
 import { type AppDefinition, spreadShareMs } from '../../../../src/deploy/apps/rules/index.ts';
+import { retriedMembers } from '../../../../src/deploy/rollouts/methods/asked-members.ts';
 import { payloadView, retriesMax, toJson, unknownParts } from '../../../../src/protocol/index.ts';
 import type { RetryScope } from '../../../../src/protocol/types.ts';
 import { rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';

@@ -1,8 +1,8 @@
 /** A grove of four whole nodes for the tests of trials. `formGrove` makes the exported nodes anew for each test. */
 import { expect, onTestFinished } from 'vitest';
 import { createNodeControl } from '../../../../src/daemon/control/node-control.ts';
-import { trialStatusOf } from '../../../../src/daemon/control/trial-view.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
+import { trialStatusOf } from '../../../../src/deploy/trials/methods/trial-view.ts';
 import { settingsOf, type TrialStatus } from '../../../../src/operator/index.ts';
 import type { SettingsEdit, TrialChange } from '../../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';

@@ -1,10 +1,10 @@
 /** A good change is promoted, and a bad one is aborted: what the apps of whole nodes run meanwhile. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import type { ControlSources } from '../../../../src/daemon/control/control-sources.ts';
-import { createTrialControl } from '../../../../src/daemon/control/trial-control.ts';
-import { trialStatusOf } from '../../../../src/daemon/control/trial-view.ts';
-import type { NodeControl } from '../../../../src/operator/control.ts';
-import { readTrial } from '../../../../src/operator/settings/trial.ts';
+import { readTrial } from '../../../../src/deploy/trials/methods/steps.ts';
+import { createTrialControl } from '../../../../src/deploy/trials/methods/trial-members.ts';
+import { trialStatusOf } from '../../../../src/deploy/trials/methods/trial-view.ts';
+import type { ControlSources } from '../../../../src/operator/node-view.ts';
+import type { NodeControl } from '../../../../src/operator/served-node.ts';
 import { StoreError } from '../../../../src/store/index.ts';
 import { rollout, type TestNode, until } from '../../../actors/test-grove.ts';
 import { create, paramOf } from '../../apps/actors/app-fixture.ts';

@@ -1,0 +1,159 @@
+/** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
+
+import { hasSignedApps } from '../../deploy/apps/methods/signer-notes.ts';
+import { publishChange } from '../../deploy/rollouts/methods/publish/publish.ts';
+import { afterRemoval } from '../../operator/after-removal.ts';
+import { change, counted, execute } from '../../operator/change.ts';
+import { refuse } from '../../operator/errors.ts';
+import { findMember, findRevoked } from '../../operator/find-member.ts';
+import { buildInvite } from '../../operator/invite-builder.ts';
+import { implement, type Method, type MethodCall } from '../../operator/method.ts';
+import { Names } from '../../operator/settings/names.ts';
+import { refuseStranding } from '../../operator/stranded-members.ts';
+import { encodeInvite, printable, refusalOf, refuseField, usesLevels } from '../../protocol/index.ts';
+import type { Member, Refusal, Result } from '../../protocol/types.ts';
+import { fingerprintProblem, type Named, plainFingerprint } from '../../text/index.ts';
+
+// i[impl settings.invite]
+const inviteMethod = implement(
+  '/grove/invite',
+  async (
+    call,
+    { fingerprint: name, label, at, replace, keep_token: keepsToken = false, groups: named = [], ...options },
+  ) => {
+    const held = call.control.version();
+    const groups = held.ok ? new Names(held.value).spellGroups(named) : named;
+    const signers = hasSignedApps(call.control) && { needs_signers: true as const };
+    const member = findMember(call.control, name);
+    // i[impl grove.invite-again]
+    if (member.ok && replace !== true && (label ?? member.value.label) === member.value.label) {
+      const status = call.control.status();
+      if (!status.is_member) return refusalOf('no-grove');
+      const { current_seq: seq, members_count } = status;
+      if (at !== undefined && (status.role !== 'leader' || member.value.fingerprint === status.own_fp))
+        return refuse(
+          'requirements_invalid',
+          '--at makes the leader dial another member: run it on the leader',
+        );
+      const { fingerprint } = member.value;
+      const joins = groups.map((group) => ({ name: group, add: [fingerprint], remove: [] }));
+      const joined =
+        joins.length === 0 ? null : await publishChange(call, { kind: 'settings', groups: joins }, options);
+      if (joined?.ok === false) return joined;
+      const invite = await inviteText(call, fingerprint, at);
+      return {
+        ok: true,
+        value: { seq, ...joined?.value, members_count, invite, already_member: true, ...signers },
+      };
+    }
+    const known = member.ok || isUnclear(member) ? member : findRevoked(call.control, name);
+    if (!known.ok && isUnclear(known)) return known;
+    const fingerprint = known.ok ? known.value.fingerprint : plainFingerprint(name);
+    const problem = fingerprintProblem(fingerprint);
+    if (problem !== null) {
+      const isMember = `no member is called "${printable(name, 64)}", and a new node is named by its whole fingerprint`;
+      const why = label === undefined ? isMember : problem;
+      return refuseField('fingerprint', why);
+    }
+    const newLabel = label ?? (known.ok ? known.value.label : undefined);
+    if (newLabel === undefined) {
+      return refuseField('label', 'give the new node a label');
+    }
+    const invited = { fp: fingerprint, label: newLabel };
+    // A replacement may use the room that is kept for removals, and keys of secrets must not make it fail there.
+    const key = replace === true ? undefined : call.enrolment.desk.keyOfRefused(fingerprint);
+    const wanted = { kind: 'invite' as const, member: invited, key, ...replacing(replace) };
+    const replaced = holdersOf(call, invited, replace);
+    // Without `at`, the new machine may have the old one's address, so no member is known to lose its hub.
+    const stranding = at === undefined ? null : refuseStranding(call.control, replaced[0], at);
+    const outcome =
+      groups.length === 0
+        ? await change(call, wanted, options, counted, [], [stranding])
+        : await publishChange(call, { ...wanted, groups }, options, {
+            answered: counted,
+            objections: [stranding],
+          });
+    if (!outcome.ok) return outcome;
+    const invite = await inviteText(call, fingerprint, at);
+    return {
+      ok: true,
+      value: {
+        ...afterRemoval(call, replaced, { keepsToken }, withKeyNotes(call, replaced, outcome.value)),
+        invite,
+        ...signers,
+      },
+    };
+  },
+);
+
+/** A name that fits two is refused: the operator has to say which. */
+function isUnclear(found: Result<unknown, Refusal>): boolean {
+  return !found.ok && found.reason.code === 'invalid_request';
+}
+
+/** The member was added, so a failure to build the invite must not look like a failure of the command. */
+async function inviteText(call: MethodCall, fingerprint: string, at?: string): Promise<string | null> {
+  const invite = buildInvite(call, fingerprint);
+  if (!invite.ok) return null;
+  if (at === undefined) return encodeInvite(invite.value);
+  // g[impl membership.invite-at]
+  const dial = await execute(call, { type: 'add-address', fingerprint, address: at, repeats: true }, []);
+  return dial.ok ? encodeInvite({ ...invite.value, leader_dials: true }) : null;
+}
+
+function replacing(replace: boolean | undefined): { readonly replace?: true } {
+  return replace === true ? { replace } : {};
+}
+
+/** The members that `replace` revokes, because they have this label. */
+function holdersOf({ control }: MethodCall, { fp, label }: Member, replace = false): readonly Named[] {
+  const members = replace ? control.members() : null;
+  return members?.ok === true
+    ? members.value.filter(
+        (other) => other.fingerprint !== fp && other.label.toLowerCase() === label.toLowerCase(),
+      )
+    : [];
+}
+
+// g[impl removal.replace]
+/** Adds a note for each replaced member whose key can still lead. */
+function withKeyNotes<Answer extends object>(
+  { control }: MethodCall,
+  replaced: readonly Named[],
+  answer: Answer & { readonly notes?: readonly string[] },
+): Answer {
+  const notes = control
+    .leadingKeys()
+    .filter((key) => replaced.some(({ fingerprint }) => fingerprint === key.fingerprint))
+    .map(
+      ({ fingerprint }) =>
+        `the key of the replaced machine can still take the grove: run \`revoke ${fingerprint}\` with --recovery-key FILE, or with --destroyed if the machine is destroyed`,
+    );
+  return notes.length === 0 ? answer : { ...answer, notes: [...(answer.notes ?? []), ...notes] };
+}
+
+const renameMethod = implement(
+  '/grove/rename',
+  async (call, { fingerprint, label, replace, keep_token: keepsToken = false, ...options }) => {
+    const member = findMember(call.control, fingerprint);
+    if (!member.ok) return member;
+    const { fingerprint: fp } = member.value;
+    const wanted = { kind: 'rename' as const, fp, label, ...replacing(replace) };
+    const held = call.control.version();
+    // The member gets the groups and own values of the one that it replaces.
+    const mayInherit = replace === true && held.ok && usesLevels(held.value);
+    const replaced = holdersOf(call, wanted, replace);
+    const stranding = refuseStranding(call.control, replaced[0]);
+    const outcome = mayInherit
+      ? await publishChange(call, wanted, options, { answered: counted, objections: [stranding] })
+      : await change(call, wanted, options, counted, [], [stranding]);
+    return outcome.ok
+      ? {
+          ok: true,
+          value: afterRemoval(call, replaced, { keepsToken }, withKeyNotes(call, replaced, outcome.value)),
+        }
+      : outcome;
+  },
+);
+
+export const inviteMethods = [inviteMethod, renameMethod] satisfies Method[];

@@ -1,0 +1,181 @@
+/** The types for operator requests about apps, and for the state of apps and mappings in the answers. */
+
+import type { ValueSource } from '../../../operator/settings/types.ts';
+import type { AppHealth, FetchProgress } from '../../../protocol/index.ts';
+import type { Json, ParamKind, Refusal, RequestActor, Result } from '../../../protocol/types.ts';
+import type { AppAsk, AppDefinition } from '../rules/app-types.ts';
+
+/**
+ * `retrying`: the last operation failed and will be retried. `held`: nothing is tried until an operator asks. `probation`:
+ * the last change waits for its verdict. `rolled-back`: it was undone, and is not tried again. `waiting`: for its maintenance window.
+ */
+export type AppState =
+  | 'not-installed'
+  | 'installing'
+  | 'idle'
+  | 'operating'
+  | 'retrying'
+  | 'waiting'
+  | 'held'
+  | 'probation'
+  | 'undoing'
+  | 'rolled-back';
+
+export interface AppSummary {
+  readonly app: string;
+  readonly state: AppState;
+  /** By the checks of `confirm.every`. */
+  readonly health?: AppHealth;
+  readonly generation: number;
+  readonly params_count: number;
+  readonly bound_count: number;
+  readonly last_error: string | null;
+}
+
+/** An app param that follows a param also has the source of its value. */
+export interface AppParamView extends Partial<ValueSource> {
+  readonly name: string;
+  readonly kind: ParamKind;
+  readonly required: boolean;
+  readonly default_value: string | null;
+  readonly description: string;
+  readonly secret: boolean;
+  /** Only while the app runs with another value than `value`, as after an undo. Null for none, and for a secret. */
+  readonly runs_with?: string | null;
+  /** The value that the app should have, or the default when none is set. Null without either, and always null for a secret. */
+  readonly value: string | null;
+  readonly is_set: boolean;
+  /** The param that it follows. */
+  readonly grove_param: string | null;
+}
+
+export interface OperationView {
+  readonly id: number;
+  readonly kind: 'install' | 'on_change';
+  readonly reason: string;
+  readonly attempt: number;
+  readonly generation: number;
+  readonly seq: number | null;
+  /** The params it was about, the change of the grove, and a digest of the value; secrets have none. */
+  readonly changes: readonly {
+    readonly name: string;
+    readonly seq: number | null;
+    readonly sha256: string | null;
+  }[];
+  readonly actor: RequestActor;
+  readonly state: 'running' | 'succeeded' | 'failed' | 'interrupted';
+  readonly started_at: string;
+  readonly finished_at: string | null;
+  readonly duration_ms: number | null;
+  readonly exit_code: number | null;
+  readonly signal: string | null;
+  readonly detail: string | null;
+  /** Also that of its checks, and for an undo that of the failed health check. */
+  readonly output: string | null;
+  /** `output` without the text that was taken from `checks`. Absent if there is none. */
+  readonly own_output?: string | null;
+  /** Its checks, and the last health checks that passed and failed with its values, oldest first. Absent: none ran. */
+  readonly checks?: readonly {
+    readonly name: string;
+    readonly state: 'passed' | 'failed';
+    readonly exit_code: number | null;
+    readonly output: string | null;
+  }[];
+}
+
+/** An app's definition with its values and operations. */
+export interface AppView {
+  readonly definition: AppDefinition;
+  readonly params: readonly AppParamView[];
+  readonly state: AppState;
+  /** When the app's state began. Absent when the node does not know. */
+  readonly since?: string;
+  /** By the checks of `confirm.every`. */
+  readonly health?: AppHealth;
+  /** When that verdict began, at the earliest with the node's start. Absent for an app that is not watched. */
+  readonly health_since?: string;
+  /** While the app's maintenance window is closed. */
+  readonly window_opens_at?: string;
+  /** While the app waits for its files. */
+  readonly fetch_progress?: FetchProgress;
+  readonly generation: number;
+  readonly created_at: string;
+  /** Operations begun since the last one that succeeded. */
+  readonly failures: number;
+  readonly last_error: string | null;
+  /** The files that differ from their expected content, as of the last comparison; null when none does. */
+  readonly difference: string | null;
+  /** Only while an operator holds the app. `until` is null for a hold without an end. */
+  readonly hold?: { readonly until: string | null };
+  /** Newest first. */
+  readonly operations: readonly OperationView[];
+}
+
+/** How the files of an app differ from their expected content, and which commands a repair would run. */
+export interface AppDifferenceView {
+  readonly app: string;
+  readonly files: readonly {
+    readonly target: string;
+    readonly state: 'same' | 'differs' | 'unknown';
+    readonly detail: string | null;
+    /** The removed and added lines of the file, with secrets hidden. */
+    readonly diff: string | null;
+  }[];
+  /** The app's unit, if it should run and does not. */
+  readonly unit?: string | null;
+  readonly runs: readonly string[];
+}
+
+/** What a definition would change. */
+export interface AppPreviewView extends AppDifferenceView {
+  readonly created: boolean;
+  readonly changed: readonly string[];
+  readonly dropped: readonly string[];
+  readonly mapped: readonly { readonly app_param: string; readonly grove_param: string }[];
+  readonly unmapped: readonly { readonly app_param: string; readonly grove_param: string }[];
+}
+
+/** What somebody had written into a file of an app before the node wrote it anew. */
+export interface OverwrittenView {
+  readonly name: string;
+  readonly at: string;
+  /** Null: the app has that file no more. */
+  readonly target: string | null;
+  /** On the node's disk. */
+  readonly path: string;
+  readonly bytes: number;
+}
+
+export type MappingState = 'in-sync' | 'pending' | 'applying' | 'failed' | 'incompatible' | 'rolled-back';
+
+/** The source is absent while this node has no value of the param. */
+export interface MappingView extends Partial<ValueSource> {
+  readonly app: string;
+  readonly app_param: string;
+  readonly grove_param: string;
+  readonly state: MappingState;
+  readonly applied_seq: number | null;
+  readonly last_error: string | null;
+}
+
+export interface AppsControl {
+  /** Ascending by name. */
+  list(): readonly AppSummary[];
+  show(app: string): Result<AppView, Refusal>;
+  diff(app: string): Promise<Result<AppDifferenceView, Refusal>>;
+  preview(definition: AppDefinition): Promise<Result<AppPreviewView, Refusal>>;
+  /** Warnings about a definition that only this machine can give. */
+  doubts(definition: AppDefinition): readonly string[];
+  /** Newest first. */
+  overwritten(app: string): Promise<Result<readonly OverwrittenView[], Refusal>>;
+  /** Its text, without the values of secrets. */
+  overwrittenText(app: string, name: string): Promise<Result<string, Refusal>>;
+  /** Refuses with `not_found` when the node is in no grove. */
+  mappings(): Result<readonly MappingView[], Refusal>;
+  /** Resolves with the method's result and never rejects. Commands that it starts may still run. */
+  ask(
+    app: string,
+    ask: AppAsk,
+    actor: RequestActor,
+  ): Promise<Result<{ readonly [key: string]: Json }, Refusal>>;
+}

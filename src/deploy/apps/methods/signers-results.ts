@@ -1,0 +1,36 @@
+/** Which signing keys the members trust, by their reports. The daemon implements it. */
+import type { ShownSigners } from '../../../protocol/signers/reported-signers.ts';
+import type { Refusal, Result } from '../../../protocol/types.ts';
+
+export interface NewestSigners extends ShownSigners {
+  /** Of all keys, whatever their order and names. */
+  readonly digest: string;
+  /** Where the leader has the list from, such as `published as app-signers`. */
+  readonly source: string;
+}
+
+export interface MemberSigners {
+  readonly fingerprint: string;
+  readonly label: string;
+  /**
+   * `differs`: it trusts other keys than the newest list has. `unknown`: it has not reported its keys, or cannot read its
+   * list. `current`: it trusts the keys of the newest list. `unordered`: no list has a serial number. `none`: it trusts no key.
+   */
+  readonly state: 'differs' | 'unknown' | 'current' | 'unordered' | 'none';
+  /** Null when the state is `unknown`. */
+  readonly signers: ShownSigners | null;
+}
+
+export interface GroveSigners {
+  /** The list with the highest serial number that is published or reported; null when no list has one. */
+  readonly newest: NewestSigners | null;
+  /** In the order of the states above. */
+  readonly members: readonly MemberSigners[];
+}
+
+export interface SignersControl {
+  /** Refused on a node that does not lead. */
+  signers(): Result<GroveSigners, Refusal>;
+  /** This node's own machine trusts no signer. */
+  lacksSigners(): boolean;
+}

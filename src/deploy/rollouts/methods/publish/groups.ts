@@ -1,0 +1,118 @@
+/** Changes who is in a group. */
+
+import type { Caller } from '../../../../operator/change.ts';
+import type { ParamsOf } from '../../../../operator/contract/methods.ts';
+import { refuse } from '../../../../operator/errors.ts';
+import type { GroupRequest } from '../../../../operator/params.ts';
+import { Names } from '../../../../operator/settings/names.ts';
+import type { Published } from '../../../../operator/settings/types.ts';
+import { namedMember } from '../../../../operator/settings/views.ts';
+import { groupsOf, refuseField, withAllTried } from '../../../../protocol/index.ts';
+import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';
+import { didYouMeanInstead } from '../../../../text/index.ts';
+import { publishSettings, withNotes } from './publish.ts';
+
+// i[impl settings.group-add]
+/** Makes the group if it is missing. */
+export async function addToGroup(call: Caller, request: GroupRequest): Promise<Result<Published, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const names = new Names(held.value);
+  const members = names.members(request.members ?? []);
+  if (!members.ok) return members;
+  const name = names.spellGroup(request.group);
+  const groups = [{ name, add: members.value, remove: [] }];
+  const published = await publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+  return withNotes(published, misspeltGroupNotes(held.value, name));
+}
+
+// i[impl ctl.nearest-name]
+/** A misspelt name makes a new group, whose members lack the values of the group that was meant. */
+export function misspeltGroupNotes({ groups = [] }: Payload, group: string): readonly string[] {
+  const known = groups.map(({ name }) => name);
+  const hint = didYouMeanInstead(group, known);
+  return hint === null ? [] : [`The group ${group} is new: ${hint}`];
+}
+
+// i[impl settings.group-remove]
+/** Without `members` it removes the group itself. */
+export async function removeFromGroup(
+  call: Caller,
+  request: GroupRequest,
+): Promise<Result<Published, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const names = new Names(held.value);
+  const group = names.group(request.group);
+  if (!group.ok) return group;
+  const leaving = names.members(request.members ?? []);
+  if (!leaving.ok) return leaving;
+  const name = group.value;
+  if (request.members === undefined)
+    return publishSettings(call, held.value, { edit: { dropGroups: [name] }, secretValues: [] }, request);
+  if (!isLeftEmpty(withAllTried(held.value), name, new Set(leaving.value))) {
+    const groups = [{ name, add: [], remove: leaving.value }];
+    return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+  }
+  // A member that joins the group while this change waits must not lose it.
+  const options = { ...request, expect_seq: request.expect_seq ?? held.value.seq };
+  return publishSettings(call, held.value, { edit: { dropGroups: [name] }, secretValues: [] }, options);
+}
+
+// i[impl settings.group-move]
+/** One version, so that no member runs with the grove's values in between. Both groups must exist: a slip of the finger makes none. */
+export async function moveBetweenGroups(
+  call: Caller,
+  request: ParamsOf<'/grove/groups/move'>,
+): Promise<Result<Published, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const names = new Names(held.value);
+  const [from, to, moving] = [
+    names.group(request.from),
+    names.group(request.to),
+    names.members(request.members),
+  ];
+  if (!from.ok) return from;
+  if (!to.ok) return to;
+  if (!moving.ok) return moving;
+  if (from.value === to.value) return refuseField('to', 'name another group');
+  const stranger = moving.value.find(
+    (fp) => !groupsOf(held.value, fp).some((name) => name === from.value || name === to.value),
+  );
+  if (stranger !== undefined)
+    return refuse(
+      'not_found',
+      `${namedMember(held.value, stranger).label} is not in ${from.value}: see \`group list\``,
+    );
+  const groups = [
+    { name: from.value, add: [], remove: moving.value },
+    { name: to.value, add: moving.value, remove: [] },
+  ];
+  return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+}
+
+/** The group loses its last member, and has no value. */
+function isLeftEmpty(
+  { groups = [], values = [], trial }: Payload,
+  name: string,
+  leaving: ReadonlySet<string>,
+): boolean {
+  const members = groups.find((group) => group.name === name)?.members ?? [];
+  const hasValues = [...values, ...(trial?.set ?? [])].some(({ on }) => on === name);
+  return members.length > 0 && members.every((fp) => leaving.has(fp)) && !hasValues;
+}
+
+/** The edits that give each group of `lists` exactly these members. A group that has them already needs none. */
+export function editGroups(
+  { groups = [] }: Payload,
+  lists: ReadonlyMap<string, readonly string[]>,
+): NonNullable<SettingsEdit['groups']> {
+  const present = new Map(groups.map(({ name, members }) => [name, members]));
+  return [...lists].flatMap(([name, members]) => {
+    const [before, after] = [new Set(present.get(name)), new Set(members)];
+    const add = [...after].filter((fp) => !before.has(fp));
+    const remove = [...before].filter((fp) => !after.has(fp));
+    return present.has(name) && add.length + remove.length === 0 ? [] : [{ name, add, remove }];
+  });
+}

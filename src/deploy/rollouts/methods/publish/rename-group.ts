@@ -1,0 +1,75 @@
+/** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
+
+import type { Caller } from '../../../../operator/change.ts';
+import type { ParamsOf } from '../../../../operator/contract/methods.ts';
+import { refuse } from '../../../../operator/errors.ts';
+import { Names } from '../../../../operator/settings/names.ts';
+import type { Published } from '../../../../operator/settings/types.ts';
+import { describePlace, guarded, isSealed, placeOf } from '../../../../protocol/index.ts';
+import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';
+import { refuseTried } from '../../../trials/methods/steps.ts';
+import { publishSettings } from './publish.ts';
+
+// i[impl settings.group-rename]
+export async function renameGroup(
+  call: Caller,
+  request: ParamsOf<'/grove/groups/rename'>,
+): Promise<Result<Published, Refusal>> {
+  const version = call.control.version();
+  if (!version.ok) return version;
+  const held = version.value;
+  const names = new Names(held);
+  const group = names.group(request.group);
+  if (!group.ok) return group;
+  const taken = names.group(request.name);
+  if (taken.ok) {
+    const message = `there is a group ${taken.value} already: take another name, or use \`group move\``;
+    return refuse('requirements_invalid', message, { group: taken.value });
+  }
+  const [from, to] = [group.value, names.spellGroup(request.name)];
+  const tried = refuseTried(held, ({ on }) => on === from);
+  if (tried !== null) return tried;
+  const values = valuesOn(held, from);
+  const secrets = values.filter(isSealed);
+  const secretValues: string[] = [];
+  for (const secret of secrets) {
+    const text = call.control.openSecret(held, secret);
+    if (text === null)
+      return refuse(
+        'requirements_invalid',
+        `this node cannot open ${describePlace(held, secret)}: set it again on the leader first`,
+      );
+    secretValues.push(text);
+  }
+  const edit: SettingsEdit = {
+    groups: [{ name: to, add: held.groups?.find(({ name }) => name === from)?.members ?? [], remove: [] }],
+    dropGroups: [from],
+    unset: values.map(placeOf),
+    set: values.flatMap((value) => (isSealed(value) ? [] : [{ ...value, on: to }])),
+    secrets: secrets.map(({ name, kind }) => ({ name, kind, on: to })),
+  };
+  const objections = [
+    refuseExposed(
+      call,
+      secrets.map((secret) => describePlace(held, secret)),
+    ),
+  ];
+  // A member that joins the group while this change waits must not be left behind.
+  const options = { ...request, expect_seq: request.expect_seq ?? held.seq };
+  const published = await publishSettings(call, held, { edit, secretValues, objections }, options);
+  if (published.ok && request.dry_run !== true) call.enrolment?.desk.renameGroup(from, to);
+  return published;
+}
+
+/** A secret is sealed for its place, so under the new name it counts as a new value, and `status` would stop warning of its former readers. */
+function refuseExposed({ control }: Caller, places: readonly string[]) {
+  const status = control.status();
+  const advice = status.is_member
+    ? status.advice.find(({ secrets = [] }) => secrets.some((place) => places.includes(place)))
+    : undefined;
+  return advice === undefined ? null : guarded('exposed-secret', { advice: advice.message });
+}
+
+function valuesOn({ values = [] }: Payload, group: string) {
+  return values.filter(({ on }) => on === group);
+}

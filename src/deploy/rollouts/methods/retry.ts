@@ -1,0 +1,224 @@
+/** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` and `apps resume` travel the same way. */
+
+import { type Caller, change, namingTheLeader, numbered } from '../../../operator/change.ts';
+import type { ParamsOf } from '../../../operator/contract/methods.ts';
+import { type Refused, refuse } from '../../../operator/errors.ts';
+import { Names } from '../../../operator/settings/names.ts';
+import type {
+  NamedMember,
+  Published,
+  Restarted,
+  Resumed,
+  Retried,
+} from '../../../operator/settings/types.ts';
+import {
+  allValues,
+  describeRetry,
+  guarded,
+  guardTable,
+  isSameValue,
+  type Objections,
+} from '../../../protocol/index.ts';
+import type { Payload, Place, Refusal, Result, RetryScope, Value } from '../../../protocol/types.ts';
+import { didYouMean, naturalOrder } from '../../../text/index.ts';
+import type { RestartedMembers, RetriedMembers } from './change-results.ts';
+import { someOf } from './publish/change-effects.ts';
+import { type PublishOptions, withNotes } from './publish/publish.ts';
+
+// i[impl settings.retry]
+/** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
+export async function retryApps(
+  call: Caller,
+  { app, on, ...options }: ParamsOf<'/grove/retry'>,
+): Promise<Result<Retried, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const level = new Names(held.value).level(on);
+  if (!level.ok) return level;
+  const unknown = app === undefined ? null : await unknownApp(call, app);
+  const scope = { ...(app !== undefined && { app }), ...level.value };
+  const members = await call.control.changes.retried(scope);
+  return publishRetry(call, held.value, scope, members, options, [
+    unknown && guarded('unknown-app', unknown),
+  ]);
+}
+
+// i[impl settings.restart]
+/** Publishes the request also for members whose app does not work by their last report: each member decides. */
+export async function restartApp(
+  call: Caller,
+  { app, on, ...options }: ParamsOf<'/grove/restart'>,
+): Promise<Result<Restarted, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const level = new Names(held.value).level(on);
+  if (!level.ok) return level;
+  const scope = { app, ...level.value, restart: true as const };
+  const members = await call.control.changes.restarted(scope);
+  if (!members.ok) return { ok: false, reason: namingTheLeader(call, members.reason) };
+  const { skipped, off = [] } = members.value;
+  const published = await publishForApp(call, { app, on }, scope, members.value, options);
+  if (!published.ok) return published;
+  const notes = sentence(
+    skipped,
+    (labels) =>
+      `Not restarted, because the app does not work or is held: ${labels}. See \`seedling-ctl apps fleet ${app}\`, which says where a retry helps.`,
+  ).concat(
+    sentence(
+      off,
+      (labels) =>
+        `${labels} ${off.length === 1 ? 'is' : 'are'} off. A member restarts ${app} when it is back, and after a boot only in the app's window, if it has one.`,
+    ),
+  );
+  const restart = { text: describeRetry(scope, held.value), ...members.value };
+  return {
+    ok: true,
+    value: { seq: published.value.seq, changes: [], restart, ...(notes.length > 0 && { notes }) },
+  };
+}
+
+// i[impl settings.resume]
+/** Publishes the request also for members whose last report shows no hold, because that report may be outdated. */
+export async function resumeApp(
+  call: Caller,
+  { app, on, ...options }: ParamsOf<'/grove/resume'>,
+): Promise<Result<Resumed, Refusal>> {
+  const held = call.control.version();
+  if (!held.ok) return held;
+  const level = new Names(held.value).level(on);
+  if (!level.ok) return level;
+  const scope = { app, ...level.value, resume: true as const };
+  const found = await call.control.changes.resumed(scope);
+  if (!found.ok) return { ok: false, reason: namingTheLeader(call, found.reason) };
+  const { clocks, ...members } = found.value;
+  const published = await publishForApp(
+    call,
+    { app, on },
+    { ...scope, ...(clocks && { clocks }) },
+    members,
+    options,
+  );
+  if (!published.ok) return published;
+  const notes = [
+    ...sentence(
+      members.unable,
+      (labels) =>
+        `Too old for this request: ${labels}. A hold there stays until \`seedling-ctl apps resume ${app}\` is run on site.`,
+    ),
+    ...sentence(members.skipped, (labels) => `No hold of ${app} is reported by ${labels}.`),
+    ...sentence(members.off ?? [], (labels) => `The hold ends when the member is back: ${labels}.`),
+  ];
+  const resume = { text: describeRetry(scope, held.value), ...members };
+  return {
+    ok: true,
+    value: { seq: published.value.seq, changes: [], resume, ...(notes.length > 0 && { notes }) },
+  };
+}
+
+/** `named`: the app and the place, as the operator gave them. */
+async function publishForApp(
+  call: Caller,
+  named: { readonly app: string; readonly on: string },
+  scope: RetryScope,
+  { asked, skipped, unable }: RestartedMembers,
+  options: PublishOptions,
+) {
+  const isUnknown = asked.length + skipped.length + unable.length === 0;
+  const unknown =
+    isUnknown && ((await unknownApp(call, named.app)) ?? { ...named, hint: 'see `apps fleet`' });
+  return change(
+    call,
+    { kind: 'retry', scope },
+    options,
+    numbered,
+    [],
+    [unknown ? guarded('unknown-app', unknown) : null],
+  );
+}
+
+/** For a request that only reads, and so has no guard to accept. */
+export async function refuseUnknownApp(call: Caller, app: string): Promise<Refused | null> {
+  const unknown = await unknownApp(call, app);
+  return unknown && refuse('not_found', guardTable['unknown-app'].words(unknown).text);
+}
+
+/** Finds a mistyped name. Any name passes while a member's list is incomplete, or a refused definition may have that name. */
+async function unknownApp({ control }: Caller, app: string): Promise<{ app: string; hint: string } | null> {
+  const fleet = await control.fleet.apps({ members_limit: 0, members_offset: 0 }, false);
+  if (fleet?.ok !== true) return null;
+  const { apps, gaps } = fleet.value;
+  const mayExist = apps.some((one) => one.app === app || 'refused' in one.states);
+  if (mayExist || gaps.some(({ cause }) => cause !== 'without')) return null;
+  const known = apps.map((one) => one.app);
+  return { app, hint: didYouMean(app, known) ?? 'see `apps fleet`' };
+}
+
+// i[impl settings.set-again]
+/**
+ * Follows a `set`, whose answer is `set`, with a retry if members have undone that very value. They had it already when the `set`
+ * changed nothing, or when it gave a group or a member the value that they got from another level.
+ */
+export async function retryValue(
+  call: Caller,
+  held: Payload,
+  place: Place | Value,
+  set: Published,
+  options: PublishOptions,
+): Promise<Result<Published, Refusal>> {
+  const { name, on } = place;
+  const answer = { ok: true, value: set } as const;
+  const isUnchanged = set.changes.length === 0;
+  if (!isUnchanged && !(set.seq > held.seq && isOnOtherLevel(place, held))) return answer;
+  const scope = { param: name, ...(on !== undefined && { on }) };
+  const members = await call.control.changes.retried(scope, held);
+  const { failing } = members;
+  // A hold may have ended since the member's report, so the member decides.
+  if (failing.length + members.held.length === 0 || options.dry_run === true) {
+    const preview = sentence(failing, (labels) => `Would be asked to try this value again: ${labels}.`);
+    return withNotes(answer, [...preview, ...obstacleNotes(members)]);
+  }
+  if (isUnchanged) return publishRetry(call, held, scope, members, options);
+  // `expect_seq` and `request_id` were for the version of the `set`.
+  const retried = await publishRetry(call, held, scope, members, { accept: options.accept });
+  if (!retried.ok) return withNotes(answer, [`No member was asked to try again: ${retried.reason.message}.`]);
+  const { seq, retry, notes = [] } = retried.value;
+  return withNotes({ ok: true, value: { ...set, seq, retry } }, notes);
+}
+
+function isOnOtherLevel(place: Place | Value, held: Payload): boolean {
+  if (place.on === undefined || !('value' in place)) return false;
+  return allValues(held).some((other) => other.name === place.name && isSameValue(other, place));
+}
+
+async function publishRetry(
+  call: Caller,
+  held: Payload,
+  scope: RetryScope,
+  members: RetriedMembers,
+  options: PublishOptions,
+  objections: Objections = [],
+): Promise<Result<Retried, Refusal>> {
+  const published = await change(call, { kind: 'retry', scope }, options, numbered, [], objections);
+  if (!published.ok) return published;
+  const notes = obstacleNotes(members);
+  const retry = { text: describeRetry(scope, held), ...members };
+  return {
+    ok: true,
+    value: { seq: published.value.seq, changes: [], retry, ...(notes.length > 0 && { notes }) },
+  };
+}
+
+function obstacleNotes({ held, hurried = [] }: RetriedMembers): readonly string[] {
+  return [
+    ...sentence(
+      hurried.map((one) => ({ ...one, label: `${one.app} on ${one.label}` })),
+      (apps) => `The retry skips the window of ${apps}: a change that waits there runs now.`,
+    ),
+    ...sentence(held, (labels) => `An app that is held on site stays held: ${labels}.`),
+  ];
+}
+
+/** No sentence without members. */
+function sentence(members: readonly NamedMember[], words: (labels: string) => string): readonly string[] {
+  return members.length === 0 ? [] : [words(someOf(members.map(({ label }) => label).sort(naturalOrder)))];
+}

@@ -1,0 +1,151 @@
+/** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
+
+import { type Caller, namingTheLeader } from '../../../operator/change.ts';
+import { type Refused, refuse } from '../../../operator/errors.ts';
+import type { MethodNode } from '../../../operator/method.ts';
+import type { WidenRequest } from '../../../operator/params.ts';
+import type { Published } from '../../../operator/settings/types.ts';
+import { fewOf, guarded, underDisplaced, underTrial } from '../../../protocol/index.ts';
+import type {
+  Payload,
+  Place,
+  Refusal,
+  Result,
+  Trial,
+  TrialChange,
+  Widening,
+} from '../../../protocol/types.ts';
+import { publishChange } from '../../rollouts/methods/publish/publish.ts';
+import { waveOf } from './plan-trial.ts';
+import type { TrialStatus } from './results.ts';
+
+export async function readTrial(
+  call: Pick<Caller, 'control' | 'role'>,
+  { id }: { readonly id?: number | undefined } = {},
+): Promise<Result<{ readonly trial: TrialStatus | null }, Refusal>> {
+  const status = await call.control.trial(id);
+  if (!status.ok) return { ok: false, reason: namingTheLeader(call, status.reason) };
+  const trial = status.value;
+  if (trial?.state !== 'aborted' || call.role === 'read') return { ok: true, value: { trial } };
+  const outputs = call.control.trialOutputs(trial);
+  return { ok: true, value: { trial: outputs.length === 0 ? trial : { ...trial, outputs } } };
+}
+
+const outcomes = { promote: 'promoted', abort: 'aborted', resume: null, widen: null } as const;
+
+// g[impl trial.methods]
+export async function takeStep(
+  call: Caller,
+  step: keyof typeof outcomes,
+  request: WidenRequest,
+): Promise<Result<Published, Refusal>> {
+  const status = await readTrial(call);
+  if (!status.ok) return status;
+  const { trial } = status.value;
+  if (trial === null) return refuse('not_found', 'no trial is running: `--try-on` begins one');
+  const { id, state, ended_seq } = trial;
+  const { id: wanted = id, bake_secs: bakeSeconds, wave, ...options } = request;
+  const displaced = call.control.displacedTrial()?.trial;
+  if (step === 'abort' && wanted === displaced?.id) {
+    const aborted = await publishChange(call, { kind: 'trial', id: displaced.id, step }, options);
+    return aborted.ok ? { ok: true, value: { ...aborted.value, trial: displaced.id } } : aborted;
+  }
+  if (wanted !== id)
+    return refuse('not_found', `trial ${wanted} is not running: the newest is trial ${id}`, { trial: id });
+  if (ended_seq !== null) return answerAfterEnd(trial, ended_seq, step);
+  const isEarly = step === 'promote' && state !== 'passed';
+  const objections = isEarly ? [guarded('not-passed', { id, state: trial.text }, { trial: id, state })] : [];
+  const widened = step === 'widen' ? wideningOf(call, trial, wave) : null;
+  if (widened?.ok === false) return widened;
+  const widening = widened?.value ?? null;
+  const isTaken =
+    step === 'widen'
+      ? widening === null
+      : step === 'resume' && state !== 'paused' && bakeSeconds === undefined;
+  const held = call.control.version();
+  if (!held.ok) return held;
+  if (isTaken) return { ok: true, value: { seq: held.value.seq, changes: [], trial: id } };
+  const change: TrialChange = {
+    kind: 'trial',
+    id,
+    step,
+    ...(widening === null ? {} : { widening }),
+    ...(bakeSeconds === undefined ? {} : { bakeSeconds }),
+  };
+  // If the same planned wave began while this step waited, the step would strike the next one off the plan.
+  const isPlanned = (widening?.plannedCount ?? 0) > 0;
+  const expect_seq = options.expect_seq ?? (isPlanned ? held.value.seq : undefined);
+  const published = await publishChange(call, change, { ...options, expect_seq }, { objections });
+  if (!published.ok) return published;
+  const ended = step === 'abort' ? await readTrial(call, { id }) : null;
+  const note = ended?.ok === true && ended.value.trial?.id === id ? ended.value.trial.note : undefined;
+  const notes = note === undefined ? {} : { notes: [...(published.value.notes ?? []), note] };
+  return { ok: true, value: { ...published.value, ...notes, trial: id } };
+}
+
+/** A job that repeats its command after a time-out gets the same answer. */
+function answerAfterEnd(
+  { id, state, leader_restarted }: TrialStatus,
+  seq: number,
+  step: keyof typeof outcomes,
+): Result<Published, Refusal> {
+  // A script may resume the trial after each restart of the leader. That succeeds too if the trial was promoted meanwhile.
+  const hasGoneOn = step === 'resume' && state === 'promoted' && leader_restarted === true;
+  if (state === outcomes[step] || hasGoneOn) return { ok: true, value: { seq, changes: [], trial: id } };
+  const message = `no trial is running: trial ${id} was ${state} in version ${seq}`;
+  return refuse('not_found', message, { trial: id });
+}
+
+// g[impl trial.waves]
+/** Null when the wave adds nobody. */
+function wideningOf(
+  { control }: Caller,
+  { id, verdict, reason, waves = [] }: TrialStatus,
+  request: WidenRequest['wave'],
+): Result<Widening | null, Refusal> {
+  if (verdict === 'failed')
+    return refuse('requirements_invalid', `trial ${id} has failed: ${reason}`, { trial: id });
+  if (request === undefined) {
+    if (waves.some(({ state }) => state === 'planned')) return { ok: true, value: control.nextWave() };
+    const message = `trial ${id} has no planned wave left: name members, a group, a number or a share such as 50%`;
+    return refuse('requirements_invalid', message, { trial: id, field: 'wave' });
+  }
+  const held = control.version();
+  const wave = held.ok ? waveOf(held.value, request) : held;
+  return wave.ok ? { ok: true, value: control.nextWave(wave.value) } : wave;
+}
+
+// g[impl trial.key-revoked]
+/** Called after every change of the operators' keys. A stolen key's change must not be promoted after the key is out. */
+export function recheckTrialKey({ control, keys }: Pick<MethodNode, 'control' | 'keys'>): void {
+  control.recheckTrialKey((fingerprint) => (keys.find(fingerprint)?.role ?? 'read') !== 'read');
+}
+
+// i[impl settings.during-trial]
+/**
+ * Refuses a command about a tried place even if it changes nothing. Whoever sets the earlier value again means to take the
+ * tried one back, and would see a success while the trial goes on to its promotion.
+ */
+export function refuseTried(held: Payload, isMeant: (place: Place) => boolean): Refused | null {
+  const meantIn = (trial: Trial) => [...trial.set, ...trial.unset].find(isMeant);
+  if (held.trial === undefined) return null;
+  const tried = meantIn(held.trial);
+  if (tried !== undefined) return underTrial(tried.name, held.trial);
+  const { displaced } = held;
+  const waiting = displaced && meantIn(displaced);
+  return displaced && waiting ? underDisplaced(waiting.name, displaced) : null;
+}
+
+/** Params that the note names. */
+const namedMax = 5;
+
+// i[impl settings.during-trial]
+/** For a change that describes a whole state, and leaves the trial running. */
+export function trialNotes({ trial }: Payload): readonly string[] {
+  if (trial === undefined) return [];
+  const names = [...new Set([...trial.set, ...trial.unset].map(({ name }) => name))].sort();
+  const promotion = trial.promotes ? ', and is promoted by itself when it passes' : '';
+  return [
+    `The trial of ${fewOf(names, namedMax)} goes on${promotion}. Its members keep the tried values until \`trial abort\`.`,
+  ];
+}

@@ -1,0 +1,91 @@
+/** Guards the hours of maintenance windows that a change sets, and says how they were read. Hours that stay as they are stop no job. */
+
+import type { NodeControl } from '../../../operator/served-node.ts';
+import type { Published } from '../../../operator/settings/types.ts';
+import {
+  allValues,
+  appValues,
+  guarded,
+  type Objections,
+  placeKey,
+  plainValue,
+} from '../../../protocol/index.ts';
+import type { Change, Payload, SettingsEdit, Value } from '../../../protocol/types.ts';
+import { hoursAdvice, readKnownHours, windowOfApp } from '../../apps/index.ts';
+import { hoursText } from '../../apps/rules/index.ts';
+import { someOf } from '../../rollouts/methods/publish/change-effects.ts';
+
+// i[impl window.guarded]
+export function refuseUnclearHours(windows: ReadonlySet<string>, held: Payload, change: Change): Objections {
+  const { set = [], secrets = [], dropGroups = [] } = editOf(change);
+  const given = [...set, ...secrets.map((secret) => ({ ...secret, value: '' }))].filter(({ name }) =>
+    windows.has(name),
+  );
+  if (given.length === 0) return [];
+  const present = hoursIn(held, windows);
+  const texts = new Map(present.map((one) => [placeKey(one), one.value]));
+  // A renamed group takes its values along.
+  const moved = present.filter(({ on = '' }) => dropGroups.includes(on)).map(({ value }) => value);
+  const labels = new Map(held.members.map(({ fp, label }) => [fp, label]));
+  const causes = given.flatMap((one) => {
+    const text = plainValue(one.kind, one.value);
+    if (texts.get(placeKey(one)) === text || moved.includes(text)) return [];
+    const hours = readKnownHours(one);
+    const cause = hours.ok ? hours.doubt : hours.reason;
+    const level = one.on === undefined ? '' : ` of ${labels.get(one.on) ?? one.on}`;
+    return cause === undefined ? [] : [`the window ${one.name}${level} ${cause}`];
+  });
+  return causes.length === 0
+    ? []
+    : [guarded('unclear-hours', { causes: someOf(causes), advice: hoursAdvice })];
+}
+
+// i[impl window.echoed]
+/** For a change of one value. */
+export function hoursAsRead(windows: ReadonlySet<string>, change: Change): Pick<Published, 'hours'> {
+  const { set = [] } = editOf(change);
+  const [value] = set;
+  if (value === undefined || set.length > 1) return {};
+  // Hours are often set before their app. Other params are "always" or "Sun" too, but have no time of day.
+  if (!/\d(:\d\d| ?[ap]m)/i.test(value.value) && !windows.has(value.name)) return {};
+  const hours = readKnownHours(value);
+  if (!hours.ok) return {};
+  const text = hoursText(hours.value);
+  return {
+    hours: ['always', 'never'].includes(text)
+      ? text
+      : `${text}, in ${hours.zone ?? "each member's local time"}`,
+  };
+}
+
+// g[impl trial.hours]
+/** Opening one site's window for an urgent fix must work also while a trial has new hours for all sites. */
+export function triedHoursOf({ changes }: NodeControl, { trial }: Payload): Pick<SettingsEdit, 'triedHours'> {
+  if (trial === undefined) return {};
+  const tried = new Set([...trial.set, ...trial.unset].map(({ name }) => name));
+  const triedHours = changes.reportedWindows().filter((name) => tried.has(name));
+  return triedHours.length === 0 ? {} : { triedHours };
+}
+
+function editOf(change: Change): SettingsEdit {
+  return change.kind === 'settings' ? change : {};
+}
+
+/** The params that a local or a signed app has as its window. */
+export function windowParams(control: NodeControl, change: Change): ReadonlySet<string> {
+  const held = control.version();
+  if (change.kind !== 'settings' || !held.ok) return new Set();
+  return new Set([
+    ...control.changes.reportedWindows(),
+    ...signedWindows([...appValues(held.value), ...(change.set ?? [])]),
+  ]);
+}
+
+function signedWindows(values: readonly Value[]): readonly string[] {
+  return values.flatMap(({ kind, value }) => (kind === 'app' && value !== '' && windowOfApp(value)) || []);
+}
+
+function hoursIn(payload: Payload, windows: ReadonlySet<string>): readonly Value[] {
+  if (windows.size === 0) return [];
+  return [...allValues(payload), ...(payload.trial?.set ?? [])].filter(({ name }) => windows.has(name));
+}

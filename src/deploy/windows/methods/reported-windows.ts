@@ -1,0 +1,167 @@
+/** What the leader says about maintenance windows, from the members' last reports. */
+
+import { knownReports } from '../../../operator/grove-view.ts';
+import type { Advice } from '../../../operator/index.ts';
+import type { ControlSources } from '../../../operator/node-view.ts';
+import {
+  allValues,
+  appValues,
+  changedNames,
+  describePlaces,
+  isSealed,
+  type ListedApp,
+  listedAppsOf,
+  listsName,
+  narrowedTo,
+  paramOfApp,
+  problemOf,
+  readableValues,
+  windowsOf,
+} from '../../../protocol/index.ts';
+import type { Member, Payload } from '../../../protocol/types.ts';
+import {
+  findingOf,
+  readKnownHours,
+  splitSecretProblems,
+  windowOfApp,
+  windowProblems,
+} from '../../apps/index.ts';
+import { type Finding, hoursText } from '../../apps/rules/index.ts';
+import {
+  appsWithClosedWindow,
+  hurryCommands,
+  openingText,
+  type WaitingApp,
+  windowParamsOf,
+} from '../../rules.ts';
+import { listText } from '../../trials/words/trial-words.ts';
+
+const notesMax = 10;
+
+// i[impl window.undo]
+/** Names the members whose rollback will wait for a window. Members that never ran the reverted change are omitted. */
+export function windowNotes(
+  parts: ControlSources,
+  { before, after }: { readonly before: Payload; readonly after: Payload },
+  payloadAt: (seq: number) => Payload | undefined,
+): readonly string[] {
+  const labels = new Map<string, Set<string>>();
+  const params = new Set<string>();
+  const waiting: WaitingApp[] = [];
+  for (const { member, report } of membersWithWindows(parts, after)) {
+    const names = changedNames(before, after, member.fp);
+    const hasRunIt = (listed: ListedApp) => {
+      if (listed.state === 'running') return report.seq < after.seq;
+      if (names.includes(paramOfApp(listed.app))) return !listed.awaitsWindow || report.seq >= after.seq;
+      const running = payloadAt(listed.seq ?? 0) ?? before;
+      return changedNames(running, after, member.fp).some((name) => names.includes(name));
+    };
+    for (const { app, window } of appsWithClosedWindow(report, names).filter(hasRunIt)) {
+      if (window?.opensAt === undefined || names.includes(window.param)) continue;
+      labels.set(window.opensAt, (labels.get(window.opensAt) ?? new Set<string>()).add(member.label));
+      params.add(window.param);
+      waiting.push({ app, fingerprint: member.fp, label: member.label });
+    }
+  }
+  if (params.size === 0) return [];
+  const waits = [...labels].map(
+    ([opensAt, some]) =>
+      `${listText([...some].sort(), '')} will wait for a window that opens ${openingText(opensAt)}.`,
+  );
+  const commands = [...params]
+    .map((param) => `\`seedling-ctl set ${param} always --on MEMBER\``)
+    .join(' and ');
+  return [
+    ...waits.slice(0, notesMax),
+    `To skip the wait, run ${hurryCommands(waiting)}.`,
+    `To hurry a member, run ${commands}, and undo that afterwards: that opens the window for all its apps. \`seedling-ctl rollout\` lists all who wait.`,
+  ];
+}
+
+// i[impl window.checked] i[impl window.split-secret]
+/** For local apps whose window or secret is one of `names`. Signed apps are checked by their definitions. */
+export function localWindowFindings(
+  parts: ControlSources,
+  payload: Payload,
+  names: readonly string[],
+): readonly Finding[] {
+  const windows = reportedWindows(parts);
+  if (windows.length === 0) return [];
+  const changed = new Set(names);
+  const isOfHours = windows.some((name) => changed.has(name));
+  const sealed = [...allValues(payload), ...(payload.trial?.set ?? [])].filter(isSealed);
+  const secrets = [...new Set(sealed.map(({ name }) => name))].filter(
+    (name) => isOfHours || changed.has(name),
+  );
+  if (!isOfHours && secrets.length === 0) return [];
+  const narrowed = narrowedTo(payload, new Set([...windows, ...appValues(payload).map(({ name }) => name)]));
+  const found = new Map<string, Parameters<typeof findingOf>[0] & { members: Member[] }>();
+  for (const { member, report } of membersWithWindows(parts, payload)) {
+    const values = readableValues(narrowed(member.fp), member.fp);
+    const apps = (listedAppsOf(report)?.apps ?? []).map(({ app, window, follows, alsoFollows = '' }) => ({
+      app,
+      window: window?.param,
+      secrets: secrets.filter((name) => listsName(follows + alsoFollows, name)),
+    }));
+    const local = apps.filter(({ app }) => !values.get(paramOfApp(app))?.value);
+    const problems = [
+      ...local
+        .filter(({ window = '' }) => changed.has(window))
+        .flatMap(({ app, window }) => windowProblems(window, values).map((problem) => ({ ...problem, app }))),
+      ...splitSecretProblems(apps, values).filter(({ name = '' }) =>
+        local.some((one) => one.secrets.includes(name)),
+      ),
+    ];
+    for (const problem of problems) {
+      const known = found.get(problem.app + problem.text) ?? { ...problem, members: [] };
+      known.members.push(member);
+      found.set(problem.app + problem.text, known);
+    }
+  }
+  return [...found.values()].map(findingOf);
+}
+
+// i[impl window.stored-unclear]
+/** The guard `unclear-hours` sees only new hours, and not those that an earlier release has stored. */
+export function unclearHoursAdvice(parts: ControlSources, payload: Payload): readonly Advice[] {
+  const windows = new Set([
+    ...reportedWindows(parts),
+    ...appValues(payload).map(({ value }) => windowOfApp(value)),
+  ]);
+  if (windows.size === 0) return [];
+  const values = allValues(payload).filter(({ name }) => windows.has(name));
+  return [...new Map(values.map((one) => [one.value, one]))]
+    .flatMap(([text, one]) => {
+      const hours = readKnownHours(one);
+      if (!hours.ok || hours.doubt === undefined) return [];
+      const places = describePlaces(
+        payload,
+        values.filter(({ value }) => value === text),
+      );
+      return problemOf('hours-unclear', { places, text, doubt: hours.doubt, read: hoursText(hours.value) });
+    })
+    .slice(0, notesMax);
+}
+
+/** By the table of reports, which is immutable. Each publish asks several times. */
+const windowsOfAll = new WeakMap<object, readonly string[]>();
+
+/** The params that the apps of this member, or of any, have as their window. */
+export function reportedWindows(parts: ControlSources, fingerprint?: string): readonly string[] {
+  const { known } = knownReports(parts);
+  if (fingerprint !== undefined) return windowParamsOf(known.get(fingerprint)?.report);
+  const params = windowsOfAll.get(known) ?? [
+    ...new Set([...known].flatMap(([, heard]) => windowParamsOf(heard.report))),
+  ];
+  windowsOfAll.set(known, params);
+  // The leader's own report may be a moment behind a new app.
+  return [...params, ...parts.store.apps.windowParams().map(({ param }) => param)];
+}
+
+function membersWithWindows(parts: ControlSources, { members }: Payload) {
+  const { known } = knownReports(parts);
+  return members.flatMap((member) => {
+    const report = known.get(member.fp)?.report;
+    return report !== undefined && windowsOf(report).length > 0 ? [{ member, report }] : [];
+  });
+}

@@ -1,0 +1,61 @@
+/** Reads the state of the grove from the snapshots of the running actors. */
+
+import type { ActorRefFrom } from 'xstate';
+import { bookOf, noticesOf, relayStateOf, treeStateOf } from '../../actors/index.ts';
+import { type peerMachine, peerName } from '../../machines/index.ts';
+import { ByFingerprint, type RelayState } from '../protocol/index.ts';
+import type { Payload } from '../protocol/types.ts';
+import type { GroveState } from './index.ts';
+import type { ControlSources } from './node-view.ts';
+
+type View = Pick<ControlSources, 'system'>;
+
+export function stateOf({ system }: View): GroveState {
+  const snapshot = system.supervisor.getSnapshot();
+  if (snapshot.matches('revoked') || snapshot.matches('removed')) return 'revoked';
+  if (snapshot.context.degraded !== null) return 'degraded';
+  if (snapshot.matches({ member: { following: 'suspectedRevoked' } })) return 'suspected-revoked';
+  if (snapshot.matches({ member: 'leading' })) return 'leading';
+  if (snapshot.matches({ member: 'following' })) return 'following';
+  if (snapshot.matches('joining')) return 'joining';
+  return snapshot.context.standing === null
+    ? 'outside'
+    : snapshot.context.standing.role === 'leader'
+      ? 'leading'
+      : 'following';
+}
+
+/** Null outside a grove. */
+export function currentPayload({ system }: View): Payload | null {
+  const { standing } = system;
+  const cached = standing === null ? null : system.cache.get(standing.version);
+  return cached === null ? null : cached.payload;
+}
+
+/** Links that both sides greeted on, by fingerprint. */
+export function connectedPeers({ system }: View) {
+  const { links } = noticesOf(system.supervisor.system).links;
+  const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
+  return new Map(greeted.map((link) => [link.fingerprint, link]));
+}
+
+/** The dial loop's address book, by fingerprint. */
+export function knownAddresses({ system }: View) {
+  return bookOf(system.supervisor.getSnapshot());
+}
+
+/** What the broadcast tree knows of each link. */
+export function knownLinks({ system }: View) {
+  return treeStateOf(system.supervisor.system) ?? { links: [] };
+}
+
+/** The newest report of each member, and members that this node lost. Their times are by the monotonic clock. */
+export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost'> {
+  return relayStateOf(system.supervisor.system) ?? { known: ByFingerprint.of([]), lost: [] };
+}
+
+/** The protocol version in the peer's last hello. */
+export function spokenOver({ system }: View, linkId: string): number | null {
+  const peer: ActorRefFrom<typeof peerMachine> | undefined = system.supervisor.system.get(peerName(linkId));
+  return peer?.getSnapshot().context.hello?.protocol_version ?? null;
+}

@@ -1,0 +1,12 @@
+import { failureOf, type GroveSystem } from '../../actors/index.ts';
+import { problemOf } from '../protocol/index.ts';
+import type { Problem } from './index.ts';
+
+// i[impl library.gives-up]
+/** Null while the node works. It reads no database, because the node may have given up over that. */
+export function nodeFailed({ supervisor }: GroveSystem): Problem | null {
+  const snapshot = supervisor.getSnapshot();
+  const failure = failureOf(snapshot);
+  const beginsAgain = snapshot.status === 'active' && snapshot.context.input.beginsAgain === true;
+  return failure === null ? null : problemOf('node-failed', failure, beginsAgain);
+}
