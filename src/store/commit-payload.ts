@@ -1,8 +1,5 @@
 /** The one transaction behind every payload: membership, history, projections and audit change together or not at all. */
 
-import type { MappingsTable } from '../deploy/apps/store/mappings.ts';
-import type { ReleasesTable } from '../deploy/releases/store/release-records.ts';
-import type { ScopesTable } from '../deploy/rollouts/store/version-scopes.ts';
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';
 import { assert, isLater, isSameLine } from '../protocol/index.ts';
@@ -25,6 +22,16 @@ import type { ReplacedTable } from './replaced-payloads.ts';
 import type { ReportsTable } from './reports.ts';
 import type { MessagesTable } from './version-messages.ts';
 
+/** The tables of another layer that change with the version. Each call is part of a transaction. */
+export interface VersionFollower {
+  /** These values of the node have changed with version `seq`. */
+  markChanged(names: readonly string[], seq: number): void;
+  /** `isFirst`: the node had no version of this grove. */
+  keep(commit: PayloadCommit, isFirst: boolean): void;
+  /** The membership ends. */
+  clear(): void;
+}
+
 export interface GroveTables {
   readonly cells: PayloadCells;
   readonly membership: MembershipTable;
@@ -32,12 +39,9 @@ export interface GroveTables {
   readonly params: ParamsTable;
   readonly facts: ParamsTable;
   readonly messages: MessagesTable;
-  readonly scopes: ScopesTable;
-  readonly mappings: MappingsTable;
   readonly formerMembers: FormerMembersTable;
   readonly leadingKeys: LeadingKeysTable;
   readonly notes?: NotesTable;
-  readonly releases?: ReleasesTable;
   readonly peers: PeersTable;
   readonly reports: ReportsTable;
   readonly parked: ParkedPayloadsTable;
@@ -46,7 +50,7 @@ export interface GroveTables {
   readonly replaced: ReplacedTable;
   readonly floors: FloorsTable;
   readonly audit: AuditTable;
-  readonly markRetries: (commit: PayloadCommit) => void;
+  readonly follower?: VersionFollower;
   /** The members the tables follow since the last commit of this process; null when not known. */
   readonly listed: { members: readonly Member[] | null };
 }
@@ -75,13 +79,10 @@ export function writePayload(
     tables.membership.put(commit, cell, signature);
     tables.history.keep(commit, cell, signature);
     if (commit.message !== undefined) tables.messages.keep(commit.version, commit.message);
-    tables.scopes.keep(commit);
     followParams(tables, commit, commit.version.seq);
-    if (current === null) tables.mappings.markJoined(commit.version.seq);
     followMembers(tables, commit);
-    tables.markRetries(commit);
+    tables.follower?.keep(commit, current === null);
     if (commit.notes !== undefined) tables.notes?.put(commit.notes);
-    if (commit.releases !== undefined) tables.releases?.put(commit.releases);
     if (commit.formerLabels !== undefined) tables.notes?.putLabels(commit.formerLabels);
     tables.parked.forgetOvertaken(commit.version);
     if (commit.replaced !== undefined)
@@ -111,8 +112,9 @@ export function writePayload(
 
 /** Part of a transaction. */
 export function followParams(tables: GroveTables, { params, facts }: FollowedRows, seq: number): void {
-  tables.mappings.markChanged(tables.params.project(params, seq), seq);
-  if (facts !== undefined) tables.mappings.markChanged(tables.facts.project(facts, seq), seq);
+  const ofParams = tables.params.project(params, seq);
+  const ofFacts = facts === undefined ? [] : tables.facts.project(facts, seq);
+  tables.follower?.markChanged([...ofParams, ...ofFacts], seq);
 }
 
 export function projectParams(
@@ -188,18 +190,16 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.params.clear();
   tables.facts.clear();
   tables.messages.clear();
-  tables.scopes.clear();
   tables.formerMembers.clear();
   tables.leadingKeys.clear();
   tables.notes?.clear();
-  tables.releases?.clear();
   tables.peers.clear();
   tables.reports.clear();
   tables.parked.clear();
   tables.refused.clear();
   tables.evidence.clear();
   tables.replaced.clear();
-  tables.mappings.clear();
+  tables.follower?.clear();
 }
 
 export function noteReplaced(

@@ -1,8 +1,8 @@
 /** The columns of `apps` with the phase, the hold and the last good state, and the writing of one step of an app. */
 
-import type { PayloadCommit } from '../../../ports/index.ts';
 import type { Connections, SqlParameter, Writer } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
+import type { DeployCommit } from '../../ports/deploy-commit.ts';
 import type { AppSafetyRow, AppStore } from '../ports/app-store.ts';
 import {
   type AppDefinition,
@@ -173,7 +173,7 @@ function columnsWriter(connection: Writer): (app: string, change: PhaseChange) =
 }
 
 /** Part of the transaction of the payload that asks for the retry or the restart. */
-export function retriesWriter(connection: Writer): (commit: PayloadCommit) => void {
+export function retriesWriter(connection: Writer): (commit: DeployCommit) => void {
   const markRetry = connection.prepare('UPDATE apps SET is_retry_due = 1 WHERE name = ?');
   const markRestart = connection.prepare('UPDATE apps SET is_restart_due = 1 WHERE name = ?');
   const endHold = connection.prepare(

@@ -1,0 +1,15 @@
+/** What deploying writes in the transaction of a version. */
+import type { PayloadCommit, StoredScope } from '../../ports/store.ts';
+import type { RecordStep } from '../releases/ports/release-store.ts';
+
+export interface DeployCommit extends PayloadCommit {
+  /** The apps that this payload asks to try again. */
+  readonly retriedApps?: readonly string[];
+  /** The same for `isRestartDue`. */
+  readonly restartedApps?: readonly string[];
+  /** The apps whose hold this payload ends. */
+  readonly resumedApps?: readonly string[];
+  readonly releases?: RecordStep | undefined;
+  /** For leaders: what the version touched. */
+  readonly scope?: StoredScope | undefined;
+}
