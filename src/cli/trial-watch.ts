@@ -1,16 +1,16 @@
 /** Follows a trial until its verdict for `--wait`. */
 
-import type { AnswerOf } from '../operator/index.ts';
-import { OperatorError } from '../operator/index.ts';
-import type { Json } from '../protocol/types.ts';
+import type { Wait } from '../deploy/rollouts/rules/patience.ts';
+import { judgeWait, type WaitEnd, type WaitState } from '../deploy/rollouts/rules/wait-end.ts';
+import { type AnswerOf, OperatorError } from '../operator/index.ts';
 import { spanText } from '../text/index.ts';
 import type { TrialAnswer } from './answer-types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { stillFetching } from './fetch-wait.ts';
-import { labelList, type Output, safe, sentenceCharactersMax } from './output.ts';
+import { labelList, labelsOf, type Output, safe, sentenceCharactersMax } from './output.ts';
 import { pause, pollPauseMs, pollPauseMsMin } from './polling.ts';
-import { windowError, windowWaits } from './window-wait.ts';
+import { windowError } from './window-wait.ts';
 
 /** A bake time can be longer than a restart of the leader or a fault of the line. */
 const reconnectMs = 45_000;
@@ -22,58 +22,46 @@ const progressLabelsMax = 3;
 
 export interface EndedTrial {
   /** As the node sent it last. */
-  readonly status: Json;
   readonly trial: TrialAnswer;
-  /** Null when the trial has passed, and was promoted if that was asked for. */
+  /** Null when the leader's answers or Ctrl-C have cut the wait short. */
+  readonly end: WaitEnd | null;
+  /** Null for the end `done`. */
   readonly failure: CtlError | null;
 }
 
 // i[impl ctl.trial-wait]
-/** There is no default time-out, because the leader bounds every wait of a trial and then pauses it. */
-export async function awaitTrial(
-  context: CommandContext,
-  id: number,
-  timeoutSeconds: number | undefined,
-): Promise<EndedTrial> {
+export async function awaitTrial(context: CommandContext, id: number, wait: Wait): Promise<EndedTrial> {
   const progress = new Progress(context.output);
   const began = performance.now();
-  let seen: Omit<EndedTrial, 'failure'> | null = null;
-  const unfinished = (why: string): EndedTrial => {
-    const fetching = stillFetching(seen?.trial.members ?? []);
-    const message = `${why}.${fetching.sentence} See \`seedling-ctl trial\``;
-    const failure = new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, {
-      details: { trial: id, ...fetching.details },
-    });
-    if (seen === null) throw failure;
-    return { ...seen, failure };
+  const deadline = began + (wait.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
+  let seen: TrialAnswer | undefined;
+  const cutShort = (why: string): EndedTrial => {
+    const failure = unfinished(id, why, seen);
+    if (seen === undefined) throw failure;
+    return { trial: seen, end: null, failure };
   };
-  const deadline = began + (timeoutSeconds ?? Number.POSITIVE_INFINITY) * 1_000;
   try {
     for (;;) {
       const answer = await askUntil(context, Math.min(deadline, performance.now() + reconnectMs));
       if (context.io.signal?.aborted === true)
-        return unfinished(`the wait was interrupted, and trial ${id} goes on`);
+        return cutShort(`the wait was interrupted, and trial ${id} goes on`);
       if (answer instanceof OperatorError)
-        return unfinished(
+        return cutShort(
           `the leader stopped answering during trial ${id}: ${answer.message}. The trial goes on after a restart, and a takeover pauses it`,
         );
-      const trial = answer.trial?.id === id ? answer.trial : await askEarlier(context, id);
+      const { trial } = answer.trial?.id === id ? answer : await context.request('/grove/trial', { id });
       if (trial?.id !== id)
-        return unfinished(`trial ${id} is no longer the newest: \`history\` shows how it ended`);
-      seen = { trial, status: trial };
-      if (hasEnded(trial)) return { ...seen, failure: failureOf(trial, context) };
-      const windows = windowWaits(
-        trial.members.filter(({ state }) => state !== 'confirmed' && state !== 'no-evidence'),
-      );
-      if (windows) return { ...seen, failure: windowError(`trial ${id} goes on`, windows, { trial: id }) };
-      progress.show(trial);
+        return cutShort(`trial ${id} is no longer the newest: \`history\` shows how it ended`);
+      seen = trial;
       const now = performance.now();
-      if (now >= deadline)
-        return unfinished(`trial ${id} has no verdict after ${spanText(now - began, 'fine')}, and goes on`);
+      const { end, windows } = judgeWait(wait, { trial }, now - began);
+      if (end === null || end === 'timed-out') progress.show(trial);
+      if (end !== null)
+        return { trial, end, failure: failureOf(context, trial, { end, windows }, now - began) };
       await pause(pollPauseMs(now - began, deadline - now), context.io.signal);
     }
   } finally {
-    progress.end(seen?.trial.reason ?? '');
+    progress.end(seen?.reason ?? '');
   }
 }
 
@@ -106,28 +94,44 @@ function inTime<Answer>(answer: Promise<Answer>, deadline: number): Promise<Answ
   });
 }
 
-function hasEnded({ state, promotes }: TrialAnswer): boolean {
-  return ['promoted', 'aborted', 'paused'].includes(state) || (state === 'passed' && !promotes);
-}
-
-/** Asks for a trial that is no longer the newest. */
-async function askEarlier({ request }: CommandContext, id: number): Promise<TrialAnswer | null> {
-  return (await request('/grove/trial', { id })).trial;
-}
-
 function failureOf(
-  { id, state, reason, text, members }: TrialAnswer,
   { io, output }: CommandContext,
+  trial: TrialAnswer,
+  { end, windows }: Pick<WaitState<never>, 'end' | 'windows'>,
+  waitedMs: number,
 ): CtlError | null {
-  if (state !== 'aborted' && state !== 'paused') return null;
+  const { id, reason, text, members } = trial;
+  if (end === 'done') return null;
+  if (end === 'timed-out')
+    return unfinished(
+      id,
+      `trial ${id} has no verdict after ${spanText(waitedMs, 'fine')}, and goes on`,
+      trial,
+    );
+  const waiting = windows && windowError(`trial ${id} goes on`, windows, { trial: id });
+  if (end === 'unpromoted') {
+    const message = waiting
+      ? `${waiting.message}. It is not promoted by itself: run this again after that`
+      : `trial ${id} has passed, and is not promoted by itself: run \`seedling-ctl trial promote\``;
+    return new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, {
+      details: waiting?.details ?? { trial: id },
+    });
+  }
+  if (waiting) return waiting;
   // Standard output has just shown the reason. A script may drop that stream, so its log needs the reason here.
   const why = io.stdout.isTTY && !output.json ? '' : `: ${safe(reason ?? text, sentenceCharactersMax)}`;
-  const message = `trial ${id} ${state === 'aborted' ? 'was aborted' : 'is paused'}${why}`;
   const blamed = members.filter((member) => !['confirmed', 'waiting'].includes(member.state));
-  const details = { trial: id, reason, members: blamed.map(({ label }) => label) };
-  return state === 'aborted'
-    ? new CtlError(exitCodes.unfollowed, 'trial_aborted', message, { details })
-    : new CtlError(exitCodes.unfollowed, 'trial_paused', message, { details });
+  const details = { trial: id, reason, members: labelsOf(blamed) };
+  return end === 'aborted'
+    ? new CtlError(exitCodes.unfollowed, 'trial_aborted', `trial ${id} was aborted${why}`, { details })
+    : new CtlError(exitCodes.unfollowed, 'trial_paused', `trial ${id} is paused${why}`, { details });
+}
+
+function unfinished(id: number, why: string, trial: TrialAnswer | undefined): CtlError {
+  const fetching = stillFetching(trial?.members ?? []);
+  const message = `${why}.${fetching.sentence} See \`seedling-ctl trial\``;
+  const details = { trial: id, ...fetching.details };
+  return new CtlError(exitCodes.unfollowed, 'trial_unfinished', message, { details });
 }
 
 /** A log gets one line for each step. A terminal has one line that changes in place, and gets the setbacks at the end. */

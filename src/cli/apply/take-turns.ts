@@ -42,8 +42,8 @@ async function awaitTurn(
   if (!seenWaiting.has(id)) context.output.note(`waiting for the end of trial ${id}`);
   const isOfFile = has_tried_values === true;
   if (isOfFile) await promoteWhenPassed(context, id, options);
-  const { trial, failure } = await awaitTrial(context, id, options().timeout);
-  if (failure?.exitCode === exitCodes.awaitsWindow) {
+  const { trial, end, failure } = await awaitTrial(context, id, { timeout: options().timeout });
+  if (end === 'windows' && failure !== null) {
     if (seenWaiting.has(id)) throw notPublished(trial, failure);
     // The members may not have answered when the file was refused. If none has begun, the next try overtakes or joins their trial.
     seenWaiting.add(id);
@@ -73,8 +73,8 @@ export async function promoteWhenPassed(
   const { promote, wait, then: waves = [] } = options();
   if (promote !== true || wait !== true) return;
   const passes = async () => {
-    const { trial, failure } = await awaitTrial(context, id, options().timeout);
-    return failure === null && trial.state === 'passed';
+    const { trial, end } = await awaitTrial(context, id, { timeout: options().timeout });
+    return end === 'done' && trial.state === 'passed';
   };
   for (const wave of waves) {
     if (!(await passes())) return;

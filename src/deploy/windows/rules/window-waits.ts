@@ -57,6 +57,27 @@ export function appsAwaitingWindow(
 
 export type WaitingApp = { readonly app: string; readonly fingerprint: string; readonly label: string };
 
+export type WindowWait = {
+  readonly label: string;
+  readonly opens_at: string;
+  readonly apps: readonly WaitingApp[];
+};
+
+/** Undefined unless there are members, and each only waits for its window. */
+export function windowWaits(
+  members: readonly {
+    readonly label: string;
+    readonly fingerprint: string;
+    readonly window_opens_at?: string | undefined;
+    readonly waiting_apps?: readonly string[] | undefined;
+  }[],
+): readonly WindowWait[] | undefined {
+  const waits = members.flatMap(({ label, fingerprint, window_opens_at: opens_at, waiting_apps = [] }) =>
+    opens_at ? [{ label, opens_at, apps: waiting_apps.map((app) => ({ app, fingerprint, label })) }] : [],
+  );
+  return waits.length > 0 && waits.length === members.length ? waits : undefined;
+}
+
 const commandsMax = 10;
 
 // i[impl window.hurry]

@@ -4,7 +4,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stillFetching } from '../../../../src/cli/fetch-wait.ts';
-import { Patience } from '../../../../src/cli/patience.ts';
 import { fleetControl } from '../../../../src/deploy/apps/methods/read-fleet.ts';
 import { type AppDefinition, debianArchitecture } from '../../../../src/deploy/apps/rules/index.ts';
 import { nodeBytes } from '../../../../src/deploy/files/actors/block-room.ts';
@@ -25,6 +24,7 @@ import {
   TestGrove,
   type TestNode,
 } from '../../../actors/test-grove.ts';
+import { givingUp } from '../../rollouts/giving-up.ts';
 
 const minute = 60_000;
 const made = (seed: string, further = {}) =>
@@ -340,11 +340,11 @@ it('the definition of an aborted trial does not stay in force during the next fe
 
 // g[verify fetch.reported] g[verify fetch.problems] g[verify fetch.wait]
 it('a wait goes on while files may come, and an hour without any is a problem with its cause', async () => {
-  const patience = new Patience(undefined);
-  const isOver = (one: Patience, minutes: number) =>
-    one.isOver(seen(), prospectOf(seen().flatMap(({ outcome }) => outcome ?? [])), minutes * minute);
+  const patience = givingUp();
+  const isOver = (givesUp: typeof patience, minutes: number) =>
+    givesUp(seen(), prospectOf(seen().flatMap(({ outcome }) => outcome ?? [])), minutes * minute);
   await assign(first);
-  expect([isOver(patience, 90), isOver(new Patience(60), 1)]).toEqual([false, true]);
+  expect([isOver(patience, 90), isOver(givingUp(60), 1)]).toEqual([false, true]);
   upload(first, 3);
   grove.advance(2 * minute);
   expect(seen()).toMatchObject([{ state: 'applying', outcome: { is: 'busy' } }]);
