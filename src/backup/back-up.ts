@@ -1,6 +1,7 @@
 /** Writes a backup of a node: one file with everything that the node needs to go on elsewhere. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { blocksDirectoryName } from '../deploy/files/store/block-files.ts';
 import {
   type Content,
   fileReason,
@@ -13,7 +14,7 @@ import {
   withFileContent,
   writeReason,
 } from '../files/index.ts';
-import { blocksDirectoryName, StoreError, withDatabaseCopy } from '../store/index.ts';
+import { StoreError, withDatabaseCopy } from '../store/index.ts';
 import { IdentityError, keyFileName, loadIdentityFile } from '../transport/index.ts';
 import {
   type ArchivedFile,

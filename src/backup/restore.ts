@@ -14,6 +14,8 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { keepWhatRan } from '../deploy/apps/store/restored-apps.ts';
+import { type DeployNodeStore, openDeployStore } from '../deploy/store/index.ts';
 import {
   createFileDurably,
   inDataDirectory,
@@ -34,11 +36,8 @@ import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import type { Membership } from '../ports/store.ts';
 import { isError } from '../protocol/index.ts';
 import {
-  keepWhatRan,
   lockDirectory,
-  type NodeStore,
   type OpenStoreOptions,
-  openStore,
   readRecord,
   recordFiles,
   type StoredRecord,
@@ -184,9 +183,9 @@ function reviveDatabase(
   }));
 }
 
-function editDatabase<Result>(options: OpenStoreOptions, edit: (store: NodeStore) => Result): Result {
+function editDatabase<Result>(options: OpenStoreOptions, edit: (store: DeployNodeStore) => Result): Result {
   try {
-    const store = openStore(options);
+    const store = openDeployStore(options);
     try {
       const result = edit(store);
       // Only the database file is restored, and closing would not report a log that could not be copied into it.
@@ -216,7 +215,7 @@ function refusalOfDatabase(cause: StoreError): BackupError {
 async function isUnused(directory: string): Promise<boolean> {
   try {
     const isCopyUnused = await withDatabaseCopy(directory, async (scratch) => {
-      const store = openStore({ directory: scratch });
+      const store = openDeployStore({ directory: scratch });
       try {
         return store.membership() === null && store.notes().wayBack == null && store.apps.appsCount() === 0;
       } finally {

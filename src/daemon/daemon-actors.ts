@@ -10,10 +10,10 @@ import {
 } from '../../actors/index.ts';
 import { failingDaemonActors } from '../../machines/index.ts';
 import type { ChildName } from '../../machines/supervisor/supervisor-context.ts';
+import type { DeployNodeStore } from '../deploy/store/index.ts';
 import type { NodeControl, Problem } from '../operator/index.ts';
 import type { Clock, Signer } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
-import type { NodeStore } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import { definitionsActor } from './definitions-actor.ts';
 import type { DefinitionsDirectory } from './definitions-directory.ts';
@@ -37,7 +37,7 @@ interface ActorParts {
   readonly dataDir: string;
   readonly system: GroveSystem;
   readonly control: NodeControl;
-  readonly store: NodeStore;
+  readonly store: DeployNodeStore;
   readonly endpoint: Endpoint;
   readonly signer: Signer;
   readonly systemApps: SystemApps;

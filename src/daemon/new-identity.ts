@@ -2,6 +2,7 @@
 
 import { lchownSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { type DeployNodeStore, openDeployStore } from '../deploy/store/index.ts';
 import { inDataDirectory, isRoot } from '../files/index.ts';
 import { tokenFileName } from '../inspector/index.ts';
 import { isService, localKeyFileName } from '../operator/index.ts';
@@ -10,8 +11,6 @@ import {
   deleteDamagedCopies,
   deleteStaleLogs,
   loadStore,
-  type NodeStore,
-  openStore,
   recordFiles,
   refuseStaleLog,
   spareLogName,
@@ -45,7 +44,7 @@ export function renewIdentity(dataDir: string): readonly string[] {
 
 function replaceKeys(dataDir: string): readonly string[] {
   refuseStaleLog(dataDir);
-  const store = openStore({ directory: dataDir, isUsed: true });
+  const store = openDeployStore({ directory: dataDir, isUsed: true });
   let lines: readonly string[];
   try {
     // The database comes first: after a crash in between, the command can be run again.
@@ -72,7 +71,7 @@ function replaceKeys(dataDir: string): readonly string[] {
   return lines;
 }
 
-function leaveGrove(store: NodeStore, dataDir: string): boolean {
+function leaveGrove(store: DeployNodeStore, dataDir: string): boolean {
   const membership = store.membership();
   if (membership === null) {
     const rejoinRoute = store.notes().wayBack;

@@ -227,3 +227,6 @@ export function splicesMaxOf(capacityBytes: number | undefined): number {
 export function bufferedBytesMaxFor(lineBytes: number): number {
   return linkBufferedBytesMax + (lineBytes > lineBytesMax ? 2 * lineBytes : 0);
 }
+
+/** Of a frame on a link's second stream: a head of five bytes, and 128 KiB of a file. */
+export const fileFrameBytesMax = 5 + 131_072;

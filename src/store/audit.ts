@@ -6,6 +6,7 @@ import type { Connection } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { auditBytesMax, auditEntriesMax, boundedLimit } from './limits.ts';
 import { logPruner } from './log-bound.ts';
+import { type Writes, write } from './write-needs.ts';
 
 interface AuditColumns {
   readonly sequence: number;
@@ -15,7 +16,7 @@ interface AuditColumns {
   readonly summary: string;
 }
 
-export interface AuditTable extends Pick<GroveStore, 'audit' | 'appendAudit'> {
+export interface AuditTable extends Pick<GroveStore, 'audit'>, Writes<'appendAudit'> {
   /** Part of a transaction. */
   append(entry: AuditEntry): void;
 }
@@ -54,6 +55,6 @@ export function auditTable(connection: Connection, damage: DamageReport): AuditT
         }),
       ),
     append,
-    appendAudit: (entry) => connection.write(() => append(entry)),
+    appendAudit: write('plain', (entry) => connection.write(() => append(entry))),
   };
 }

@@ -41,7 +41,7 @@ export interface GroveTables {
   readonly messages: MessagesTable;
   readonly formerMembers: FormerMembersTable;
   readonly leadingKeys: LeadingKeysTable;
-  readonly notes?: NotesTable;
+  readonly notes: NotesTable;
   readonly peers: PeersTable;
   readonly reports: ReportsTable;
   readonly parked: ParkedPayloadsTable;
@@ -50,7 +50,7 @@ export interface GroveTables {
   readonly replaced: ReplacedTable;
   readonly floors: FloorsTable;
   readonly audit: AuditTable;
-  readonly follower?: VersionFollower;
+  readonly follower?: VersionFollower | undefined;
   /** The members the tables follow since the last commit of this process; null when not known. */
   readonly listed: { members: readonly Member[] | null };
 }
@@ -82,8 +82,8 @@ export function writePayload(
     followParams(tables, commit, commit.version.seq);
     followMembers(tables, commit);
     tables.follower?.keep(commit, current === null);
-    if (commit.notes !== undefined) tables.notes?.put(commit.notes);
-    if (commit.formerLabels !== undefined) tables.notes?.putLabels(commit.formerLabels);
+    if (commit.notes !== undefined) tables.notes.put(commit.notes);
+    if (commit.formerLabels !== undefined) tables.notes.putLabels(commit.formerLabels);
     tables.parked.forgetOvertaken(commit.version);
     if (commit.replaced !== undefined)
       tables.replaced.put({
@@ -162,7 +162,7 @@ function isSameList(some: readonly Member[] | null, others: readonly Member[]): 
 export function leave(connection: Connection, tables: GroveTables, floor: GroveFloor): void {
   connection.write(() => {
     forgetGrove(tables, floor);
-    tables.notes?.clearLabels();
+    tables.notes.clearLabels();
   });
 }
 
@@ -192,7 +192,7 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.messages.clear();
   tables.formerMembers.clear();
   tables.leadingKeys.clear();
-  tables.notes?.clear();
+  tables.notes.clear();
   tables.peers.clear();
   tables.reports.clear();
   tables.parked.clear();
@@ -210,7 +210,7 @@ export function noteReplaced(
 ): void {
   connection.write(() => {
     tables.replaced.put(row);
-    if (row.undone !== null) tables.notes?.putLabels(row.undone.membersLost.map(({ label }) => label));
+    if (row.undone !== null) tables.notes.putLabels(row.undone.membersLost.map(({ label }) => label));
     const untilSeq = tables.membership.current()?.seq;
     if (payload !== undefined && untilSeq !== undefined)
       tables.history.putAside(row.seq, payload, row.noticedAt, untilSeq);

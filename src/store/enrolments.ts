@@ -2,6 +2,7 @@
 import type { EnrolmentStore, StoredEnrolment, StoredToken } from '../ports/enrolment-store.ts';
 import type { Connection } from './database.ts';
 import { enrolmentTokensMax } from './limits.ts';
+import { type Declared, reads, write } from './write-needs.ts';
 
 /** Four times the members of a full grove. */
 const machinesMax = 8_192;
@@ -10,7 +11,7 @@ const machinesMax = 8_192;
 type GroupNames = { readonly names: string | null };
 
 // g[impl store.enrolments]
-export function enrolmentTables(connection: Connection): EnrolmentStore {
+export function enrolmentTables(connection: Connection): Declared<EnrolmentStore> {
   const selectTokens = connection.prepare<Omit<StoredToken, 'groups'> & GroupNames>(
     `SELECT secret_hash AS hash, grove_id AS groveId, label_prefix AS labelPrefix, uses_max AS usesMax,
        created_at AS createdAt, expires_at AS expiresAt, withdrawn_at AS withdrawnAt,
@@ -53,44 +54,49 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
   const regroup = connection.prepare('UPDATE enrolment_tokens SET group_names = ? WHERE secret_hash = ?');
 
   return {
-    tokens: () =>
-      selectTokens
-        .all()
-        .map(({ names, ...token }) => (names === null ? token : { ...token, groups: names.split(',') })),
-    enrolments: (hash) =>
-      selectEnrolments
-        .all(hash)
-        .map(({ names, ...machine }) =>
-          names === null ? machine : { ...machine, groupsLeftOut: names.split(',') },
-        ),
-    addToken: ({ hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs = null, groups }) => {
-      connection.write(() => {
-        insert.run(hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs, joined(groups));
-        const excess = (count.get()?.tokens ?? 0) - enrolmentTokensMax;
-        if (excess > 0 && prune.run(createdAt, excess) < excess) {
-          throw new RangeError(
-            `${enrolmentTokensMax} enrolment tokens are valid, the most there can be: withdraw some`,
-          );
-        }
-      });
-    },
-    withdraw: (hash, at) => {
+    ...reads({
+      tokens: () =>
+        selectTokens
+          .all()
+          .map(({ names, ...token }) => (names === null ? token : { ...token, groups: names.split(',') })),
+      enrolments: (hash: string) =>
+        selectEnrolments
+          .all(hash)
+          .map(({ names, ...machine }) =>
+            names === null ? machine : { ...machine, groupsLeftOut: names.split(',') },
+          ),
+    }),
+    addToken: write(
+      'plain',
+      ({ hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs = null, groups }) => {
+        connection.write(() => {
+          insert.run(hash, groveId, labelPrefix, usesMax, createdAt, expiresAt, leftMs, joined(groups));
+          const excess = (count.get()?.tokens ?? 0) - enrolmentTokensMax;
+          if (excess > 0 && prune.run(createdAt, excess) < excess) {
+            throw new RangeError(
+              `${enrolmentTokensMax} enrolment tokens are valid, the most there can be: withdraw some`,
+            );
+          }
+        });
+      },
+    ),
+    withdraw: write('checkpoint', (hash, at) => {
       withdraw.run(at, hash);
-    },
-    withdrawRestored: (at) => withdrawRestored.run(at),
-    noteEnd: (hash, { expiresAt, leftMs }) => {
+    }),
+    withdrawRestored: write('plain', (at) => withdrawRestored.run(at)),
+    noteEnd: write('plain', (hash, { expiresAt, leftMs }) => {
       noteEnd.run(expiresAt, leftMs, hash);
-    },
-    reserve: (hash, { fingerprint, host, at }) => {
+    }),
+    reserve: write('plain', (hash, { fingerprint, host, at }) => {
       reserve.run(hash, fingerprint, host, at);
-    },
-    release: (hash, fingerprint) => {
+    }),
+    release: write('plain', (hash, fingerprint) => {
       release.run(hash, fingerprint);
-    },
-    admit: (hash, fingerprint, label, groupsLeftOut) => {
+    }),
+    admit: write('checkpoint', (hash, fingerprint, label, groupsLeftOut) => {
       admit.run(label, joined(groupsLeftOut), hash, fingerprint);
-    },
-    renameGroup: (from, to) => {
+    }),
+    renameGroup: write('plain', (from, to) => {
       connection.write(() => {
         for (const { hash, names } of selectTokens.all()) {
           const groups = names
@@ -99,7 +105,7 @@ export function enrolmentTables(connection: Connection): EnrolmentStore {
           if (groups?.includes(to)) regroup.run(joined([...new Set(groups)]), hash);
         }
       });
-    },
+    }),
     ...machineTables(connection),
   };
 }
@@ -110,7 +116,7 @@ function joined(groups: readonly string[] = []): string | null {
 
 function machineTables(
   connection: Connection,
-): Pick<EnrolmentStore, 'machineOf' | 'keepMachine' | 'ownMachine' | 'forgetIdentity'> {
+): Declared<Pick<EnrolmentStore, 'machineOf' | 'keepMachine' | 'ownMachine' | 'forgetIdentity'>> {
   const select = connection.prepare<{ readonly id: string }>(
     'SELECT machine_id AS id FROM enrolled_machines WHERE grove_id = ? AND fingerprint = ?',
   );
@@ -121,20 +127,22 @@ function machineTables(
   const selectOwn = connection.prepare<{ readonly id: string }>('SELECT machine_id AS id FROM own_machine');
   const insertOwn = connection.prepare('INSERT INTO own_machine VALUES (1, ?)');
   return {
-    machineOf: (groveId, fingerprint) => select.get(groveId, fingerprint)?.id ?? null,
-    keepMachine: (groveId, fingerprint, machineId) => {
+    ...reads({
+      machineOf: (groveId: string, fingerprint: string) => select.get(groveId, fingerprint)?.id ?? null,
+    }),
+    keepMachine: write('plain', (groveId, fingerprint, machineId) => {
       connection.write(() => {
         insert.run(groveId, fingerprint, machineId);
         prune.run(machinesMax);
       });
-    },
-    ownMachine: (fresh) => {
+    }),
+    ownMachine: write('record', (fresh) => {
       const stored = selectOwn.get()?.id;
       if (stored === undefined) insertOwn.run(fresh);
       return stored ?? fresh;
-    },
-    forgetIdentity: () => {
+    }),
+    forgetIdentity: write('plain', () => {
       connection.write(() => connection.execute('DELETE FROM own_machine; DELETE FROM grove_floors'));
-    },
+    }),
   };
 }

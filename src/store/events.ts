@@ -7,6 +7,7 @@ import type { Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { boundedLimit, eventsBytesMax, eventsMax, limitSql } from './limits.ts';
 import { logPruner } from './log-bound.ts';
+import { type Declared, reads, write } from './write-needs.ts';
 
 interface EventColumns {
   readonly id: string;
@@ -20,7 +21,7 @@ interface EventColumns {
 export function eventsTable(
   connection: Writer,
   damage: DamageReport,
-): Pick<GroveStore, 'appendEvents' | 'eventsSince' | 'eventBounds' | 'publishers'> {
+): Declared<Pick<GroveStore, 'appendEvents' | 'eventsSince' | 'eventBounds' | 'publishers'>> {
   const select = connection.prepare<EventColumns>(
     `SELECT id, type, timestamp, actor_json, data_json FROM node_events WHERE id > ? ORDER BY id ${limitSql}`,
   );
@@ -41,7 +42,34 @@ export function eventsTable(
   let written: string | null = null;
 
   return {
-    appendEvents: (events) => {
+    ...reads({
+      eventsSince: (since: string | null, limit: number) => {
+        const most = boundedLimit(limit, eventsMax);
+        const events: StoredEvent[] = [];
+        // Continues after damaged rows until `most` events are found, so that a shorter page means the end of the log.
+        for (let after = since ?? ''; events.length < most; ) {
+          const rows = select.all(after, most - events.length);
+          const last = rows.at(-1);
+          if (last === undefined) break;
+          after = last.id;
+          events.push(
+            ...damage.readable(
+              'node_events',
+              rows,
+              ({ id }) => id,
+              (row) => toEvent(row, connection.path),
+            ),
+          );
+        }
+        return events;
+      },
+      publishers: publishersOf(connection, damage),
+      eventBounds: () => {
+        const { oldest = null, newest = null } = bounds.get() ?? {};
+        return oldest === null || newest === null ? null : { oldest, newest };
+      },
+    }),
+    appendEvents: write('droppable', (events) => {
       let newest = written ?? bounds.get()?.newest ?? '';
       // The transaction was rolled back, so the newest id has to be read again.
       written = null;
@@ -56,32 +84,7 @@ export function eventsTable(
         prune(events.length);
       });
       written = newest;
-    },
-    eventsSince: (since, limit) => {
-      const most = boundedLimit(limit, eventsMax);
-      const events: StoredEvent[] = [];
-      // Continues after damaged rows until `most` events are found, so that a shorter page means the end of the log.
-      for (let after = since ?? ''; events.length < most; ) {
-        const rows = select.all(after, most - events.length);
-        const last = rows.at(-1);
-        if (last === undefined) break;
-        after = last.id;
-        events.push(
-          ...damage.readable(
-            'node_events',
-            rows,
-            ({ id }) => id,
-            (row) => toEvent(row, connection.path),
-          ),
-        );
-      }
-      return events;
-    },
-    publishers: publishersOf(connection, damage),
-    eventBounds: () => {
-      const { oldest = null, newest = null } = bounds.get() ?? {};
-      return oldest === null || newest === null ? null : { oldest, newest };
-    },
+    }),
   };
 }
 

@@ -5,6 +5,7 @@ import type { SignedPayload } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { columnsToSigned, type SignedColumns, signedToColumns } from './encoding.ts';
+import { type Writes, write } from './write-needs.ts';
 
 interface EvidenceColumns extends SignedColumns {
   readonly seq: number;
@@ -13,7 +14,7 @@ interface EvidenceColumns extends SignedColumns {
   readonly seen_at: string;
 }
 
-export interface ForkEvidenceTable extends Pick<GroveStore, 'forkEvidence' | 'keepForkEvidence'> {
+export interface ForkEvidenceTable extends Pick<GroveStore, 'forkEvidence'>, Writes<'keepForkEvidence'> {
   clear(): void;
 }
 
@@ -57,14 +58,14 @@ export function forkEvidenceTable(connection: Connection, damage: DamageReport):
           seenAt: row.seen_at,
         }),
       ),
-    keepForkEvidence: (evidence) => {
+    keepForkEvidence: write('plain', (evidence) => {
       connection.write(() => {
         for (const { seq, hash, signed, peerFingerprint, seenAt } of evidence) {
           insert.run({ seq, hash, ...signedToColumns(signed), peerFingerprint, seenAt });
         }
         if (prune.run() > 0) parsed.clear();
       });
-    },
+    }),
     clear: () => {
       clear.run();
       parsed.clear();

@@ -6,12 +6,15 @@ import type { GroveNotes, NotesStore } from '../ports/grove-notes.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { parseJson } from './encoding.ts';
+import { type Writes, write } from './write-needs.ts';
 
 /** Enough to replace every machine of a full grove thirty times. */
 const formerLabelsMax = 65_536;
 
-/** Every write is part of the caller's transaction. */
-export interface NotesTable extends Omit<NotesStore, 'keepNotes'> {
+export interface NotesTable
+  extends Omit<NotesStore, 'keepNotes' | 'chooseLabel'>,
+    Writes<'keepNotes' | 'chooseLabel'> {
+  /** These four are parts of the caller's transaction. */
   put(notes: GroveNotes): void;
   putLabels(labels: readonly string[]): void;
   clear(): void;
@@ -42,6 +45,9 @@ export function notesTable(connection: Connection, damage: DamageReport): NotesT
     `DELETE FROM grove_chosen_labels WHERE id <= (SELECT max(id) FROM grove_chosen_labels) - ${formerLabelsMax}`,
   );
   const clearChosen = connection.prepare('DELETE FROM grove_chosen_labels');
+  const put = (notes: GroveNotes) => {
+    for (const [name, note] of Object.entries(notes)) replace.run(name, JSON.stringify(note));
+  };
 
   return {
     notes: () =>
@@ -55,13 +61,14 @@ export function notesTable(connection: Connection, damage: DamageReport): NotesT
       ),
     formerLabels: () => selectLabels.all().map(({ label }) => label),
     labelChosenFor: (label) => selectChosen.get(label.toLowerCase())?.fingerprint ?? null,
-    chooseLabel: (label, fingerprint) => {
-      replaceChosen.run(label.toLowerCase(), fingerprint);
-      pruneChosen.run();
-    },
-    put: (notes) => {
-      for (const [name, note] of Object.entries(notes)) replace.run(name, JSON.stringify(note));
-    },
+    chooseLabel: write('plain', (label, fingerprint) =>
+      connection.write(() => {
+        replaceChosen.run(label.toLowerCase(), fingerprint);
+        pruneChosen.run();
+      }),
+    ),
+    keepNotes: write('plain', (notes) => connection.write(() => put(notes))),
+    put,
     putLabels: (labels) => {
       for (const label of labels) insertLabel.run(label);
       pruneLabels.run();

@@ -1,7 +1,5 @@
 /** Keeps a node's state in SQLite, and locks its data directory. */
 
-export { keepWhatRan, markAppsRestored } from '../deploy/apps/store/restored-apps.ts';
-export { blocksDirectoryName, openBlockFiles } from '../deploy/files/store/block-files.ts';
 export { findDamage, loadStore, withDatabaseCopy } from './copy-database.ts';
 export { databaseFiles } from './database-files.ts';
 export type { PayloadCells } from './encoding.ts';

@@ -2,11 +2,12 @@
 import type { GroveStore, LeadingKeyRow, StoredVersion } from '../ports/store.ts';
 import { compareLines, grantedLines, parseLine, payloadView } from '../protocol/index.ts';
 import type { Connection } from './database.ts';
+import { type Writes, write } from './write-needs.ts';
 
 /** More than the leaders of a full chain with all their standbys. */
 const leadingKeysMax = 512;
 
-export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys' | 'markDestroyed'> {
+export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Writes<'markDestroyed'> {
   /** Keeps the leader and the standbys of the last payload of a line; null: that payload is damaged. */
   remember(last: StoredVersion | null): void;
   /** A key that is removed again was in use after the operator had called it destroyed. */
@@ -34,9 +35,9 @@ export function leadingKeysTable(connection: Connection): LeadingKeysTable {
 
   return {
     leadingKeys: () => select.all().map((row) => ({ ...row, isDestroyed: row.isDestroyed === 1 })),
-    markDestroyed: (fingerprint) => {
+    markDestroyed: write('plain', (fingerprint) => {
       connection.write(() => mark.run(fingerprint));
-    },
+    }),
     // g[impl removal.keys-that-lead]
     remember: (last) => {
       if (last === null) return;

@@ -1,7 +1,5 @@
-/** `grove_params` and `grove_facts`: what apps follow of the current payload, each row with the number at which it last changed. */
-import type { AssignedText } from '../deploy/apps/ports/signed-apps.ts';
+/** `grove_params` and `grove_facts`: the node's own values in the current payload, each row with the number at which it last changed. */
 import type { ParamRow } from '../ports/store.ts';
-import { appOfParam } from '../protocol/index.ts';
 import type { Param } from '../protocol/types.ts';
 import type { Connection } from './database.ts';
 
@@ -9,8 +7,8 @@ export interface ParamsTable {
   params(): readonly ParamRow[];
   /** From memory, where the rows are as they were projected from the verified payload. */
   param(name: string): ParamRow | undefined;
-  /** The params of the kind `app`, without the empty ones. */
-  readonly assigned?: () => readonly AssignedText[];
+  /** The same list until a param of that kind changes. */
+  ofKind(kind: Param['kind']): readonly ParamRow[];
   /** Makes the rows say what the payload numbered `seq` says, writing those that differ. Returns their names. */
   project(params: readonly Param[], seq: number): readonly string[];
   /** What was projected last may have been taken back: read the rows anew. */
@@ -31,8 +29,7 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
 
   /** The rows by their names, as they stand in the table; null when not known. */
   let known: Map<string, ParamRow> | null = null;
-  /** Null when a param of the kind `app` may have changed. */
-  let assigned: readonly AssignedText[] | null = null;
+  const byKind = new Map<Param['kind'] | undefined, readonly ParamRow[]>();
 
   function rows(): Map<string, ParamRow> {
     known ??= new Map(select.all().map((row) => [row.name, row]));
@@ -42,9 +39,10 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
   return {
     params: () => [...rows().values()].map((row) => ({ ...row })),
     param: (name) => rows().get(name),
-    assigned: () => {
-      assigned ??= [...rows().values()].flatMap(assignedIn);
-      return assigned;
+    ofKind: (kind) => {
+      const found = byKind.get(kind) ?? [...rows().values()].filter((row) => row.kind === kind);
+      byKind.set(kind, found);
+      return found;
     },
     // g[impl store.version-seq]
     project: (params, seq) => {
@@ -60,27 +58,23 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
         upsert.run(name, kind, value, seq);
         after.set(name, { name, kind, value, version_seq: seq });
         changed.push(name);
-        if (kind === 'app' || row?.kind === 'app') assigned = null;
+        byKind.delete(kind);
+        byKind.delete(row?.kind);
       }
       const gone = [...before.keys()].filter((name) => !after.has(name));
       for (const name of gone) remove.run(name);
       known = after;
-      if (gone.length > 0) assigned = null;
+      if (gone.length > 0) byKind.clear();
       return [...changed, ...gone];
     },
     reread: () => {
       known = null;
-      assigned = null;
+      byKind.clear();
     },
     clear: () => {
       clear.run();
       known = null;
-      assigned = null;
+      byKind.clear();
     },
   };
-}
-
-function assignedIn({ name, kind, value, version_seq: seq }: ParamRow): AssignedText[] {
-  const app = kind === 'app' && value !== '' ? appOfParam(name) : null;
-  return app === null ? [] : [{ app, value, seq }];
 }

@@ -5,6 +5,7 @@ import type { Version } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { columnsToSigned, type SignedColumns, signedToColumns, versionFrom } from './encoding.ts';
+import { type Writes, write } from './write-needs.ts';
 
 interface ParkedColumns extends SignedColumns {
   readonly hash: string;
@@ -15,7 +16,7 @@ interface ParkedColumns extends SignedColumns {
   readonly parked_at: string;
 }
 
-export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked' | 'park'> {
+export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<'park'> {
   /** Part of a payload's transaction: what it applies or overtakes no longer waits. */
   forgetOvertaken(applied: Version): void;
   /** A transaction that removed parked payloads was rolled back: look at the table again. */
@@ -62,13 +63,13 @@ export function parkedPayloadsTable(connection: Connection, damage: DamageReport
           parkedAt: row.parked_at,
         }),
       ),
-    park: ({ hash, seq, line = null, signed, reason, peerFingerprint, parkedAt }) => {
+    park: write('plain', ({ hash, seq, line = null, signed, reason, peerFingerprint, parkedAt }) => {
       isEmpty = false;
       connection.write(() => {
         insert.run({ hash, seq, line, ...signedToColumns(signed), reason, peerFingerprint, parkedAt });
         prune.run();
       });
-    },
+    }),
     forgetOvertaken: (applied) => {
       if (isEmpty) return;
       for (const { hash, seq, line } of selectVersions.all()) {

@@ -4,6 +4,7 @@ import type { Member } from '../protocol/types.ts';
 import type { Connection, Connections } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { peersMax, storedAddressesPerPeerMax } from './limits.ts';
+import { type Writes, write } from './write-needs.ts';
 
 interface PeerColumns {
   readonly fingerprint: string;
@@ -13,7 +14,7 @@ interface PeerColumns {
   readonly last_connected_at: string | null;
 }
 
-export interface PeersTable extends Pick<GroveStore, 'peers' | 'savePeers'> {
+export interface PeersTable extends Pick<GroveStore, 'peers'>, Writes<'savePeers'> {
   /**
    * Part of a payload's transaction: members get rows with their labels. Removed ones lose the label, and keep their
    * addresses for the case that they are invited again.
@@ -44,7 +45,7 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
   return {
     peers: () => select.all().map((columns) => toPeerRow(columns, relaxed.path)),
     // g[impl store.address-book]
-    savePeers: (rows) => {
+    savePeers: write(['droppable', 'record'], (rows) => {
       relaxed.write(() => {
         for (const row of rows) {
           upsert.run({
@@ -58,7 +59,7 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
         // The pruning query sorts all rows, so it runs only when there are too many.
         if ((count.get()?.rows ?? 0) > peersMax) prune.run();
       });
-    },
+    }),
     ...payloadSide(durable),
   };
 }

@@ -5,8 +5,9 @@
 import type { GroveStore, RefusedPayload } from '../ports/store.ts';
 import { assert, refusedPayloadsMax } from '../protocol/index.ts';
 import type { Connections } from './database.ts';
+import { type Writes, write } from './write-needs.ts';
 
-export interface RefusedPayloadsTable extends Pick<GroveStore, 'refused' | 'refuse'> {
+export interface RefusedPayloadsTable extends Pick<GroveStore, 'refused'>, Writes<'refuse'> {
   /** Part of the transaction that leaves the grove. */
   clear(): void;
 }
@@ -29,12 +30,12 @@ export function refusedPayloadsTable({ durable, relaxed }: Connections): Refused
 
   return {
     refused: (now) => select.all(toMilliseconds(now)),
-    refuse: ({ hash, reason, until }) => {
+    refuse: write('droppable', ({ hash, reason, until }) => {
       relaxed.write(() => {
         upsert.run(hash, reason, until, toMilliseconds(until));
         prune.run();
       });
-    },
+    }),
     clear: () => {
       clear.run();
     },

@@ -5,6 +5,7 @@ import type { Report } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connections } from './database.ts';
 import { parseJson } from './encoding.ts';
+import { type Writes, write } from './write-needs.ts';
 
 interface ReportColumns {
   readonly fingerprint: string;
@@ -15,7 +16,7 @@ interface ReportColumns {
   readonly first_seq: number | null;
 }
 
-export interface ReportsTable extends Pick<GroveStore, 'reports' | 'keepReports'> {
+export interface ReportsTable extends Pick<GroveStore, 'reports'>, Writes<'keepReports'> {
   /** Part of a payload's transaction: these are no members any more. */
   forget(removed: readonly string[]): void;
   /** Part of the transaction that leaves the grove. */
@@ -52,14 +53,14 @@ export function reportsTable({ durable, relaxed }: Connections, damage: DamageRe
           return { fingerprint, report, heardAt, since, ...(first_seq !== null && { firstSeq: first_seq }) };
         },
       ),
-    keepReports: (rows) => {
+    keepReports: write('droppable', (rows) => {
       relaxed.write(() => {
         for (const { fingerprint, report, heardAt, since, firstSeq = null } of rows) {
           const [reportJson, chunksJson] = [reportText(report), JSON.stringify(chunksOf(report))];
           upsert.run({ fingerprint, count: report.count, reportJson, chunksJson, heardAt, since, firstSeq });
         }
       });
-    },
+    }),
     forget: (removed) => {
       for (const fingerprint of removed) remove.run(fingerprint);
     },

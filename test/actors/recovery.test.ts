@@ -2,8 +2,8 @@
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { reviveStore } from '../../src/backup/revival.ts';
+import { openDeployStore } from '../../src/deploy/store/index.ts';
 import { digestPayload, draftPayload, payloadView, toJson } from '../../src/protocol/index.ts';
-import { openStore } from '../../src/store/index.ts';
 import { TestGrove, type TestNode } from './test-grove.ts';
 
 let grove: TestGrove;
@@ -54,7 +54,7 @@ describe('a leader that `restore` has put back', () => {
   const holding = { ok: false, reason: { details: { guards: [{ code: 'holding' }] } } };
 
   function restore(directory: string): void {
-    const store = openStore({ directory });
+    const store = openDeployStore({ directory });
     reviveStore(store, [], new Date());
     store.close();
   }

@@ -10,6 +10,7 @@ import type { AppAsk } from '../../src/deploy/apps/rules/app-types.ts';
 import { brotli } from '../../src/deploy/files/brotli.ts';
 import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
 import type { DeploySystem } from '../../src/deploy/system.ts';
 import type { Rollout } from '../../src/operator/index.ts';
 import type {
@@ -26,7 +27,7 @@ import type { Change, Json, RequestActor } from '../../src/protocol/types.ts';
 import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
 import { noBlocks, plainHost } from '../../src/simulation/world/plain-ports.ts';
 import { SimulatedHooks, SimulatedSecrets } from '../../src/simulation/world/simulated-hooks.ts';
-import { type FlushFile, type NodeStore, openStore } from '../../src/store/index.ts';
+import type { FlushFile } from '../../src/store/index.ts';
 import { createNodeSigner } from '../../src/transport/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { MemoryNetwork, type MemoryTransport } from '../support/memory-network.ts';
@@ -162,7 +163,7 @@ export class TestNode {
   readonly number: number;
   readonly clock: NodeClock;
   readonly signer: Signer;
-  readonly store: NodeStore;
+  readonly store: DeployNodeStore;
   readonly transport: MemoryTransport;
   readonly hooks: SimulatedHooks;
   readonly secrets = new SimulatedSecrets();
@@ -187,7 +188,7 @@ export class TestNode {
     const { signer = signerOf(number) } = options;
     this.signer = options.wrapSigner?.(signer) ?? signer;
     const { databaseBytesMax, flushFile = flushAtOnce } = options;
-    this.store = openStore({
+    this.store = openDeployStore({
       ...(options.directory === undefined
         ? { directory: ':memory:', image: emptyDatabase() }
         : { directory: withDatabase(options.directory) }),

@@ -15,8 +15,8 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
 import { openSecretBox } from '../../src/keys/secret-box/index.ts';
-import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { loadIdentity } from '../../src/transport/index.ts';
 import { type CtlRun, ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { packBackup, unpackBackup } from '../support/whole-backup.ts';
@@ -25,7 +25,7 @@ const operator = { role: 'read' as const, fingerprint: 'ab'.repeat(32), label: '
 const secretPlace = { app: 'web', param: 'password' };
 
 let place: ReturnType<typeof temporaryDirectory>;
-let store: NodeStore;
+let store: DeployNodeStore;
 let node: string;
 let target: string;
 let file: string;
@@ -36,7 +36,7 @@ beforeEach(() => {
   [node, target, file, passphrase] = ['node', 'target', 'node.backup', 'passphrase'].map((name) =>
     join(place.path, name),
   ) as [string, string, string, string];
-  store = openStore({ directory: node });
+  store = openDeployStore({ directory: node });
   loadIdentity(node);
   store.operatorKeys.authorise(operator);
   writeFileSync(join(node, 'authorized_keys'), `${'cd'.repeat(32)} Ben\n`, { mode: 0o644 });
@@ -77,7 +77,7 @@ describe('a backup', () => {
       expect([name, modeOf(join(target, name))]).toEqual([name, modeOf(join(node, name))]);
     }
     expect([modeOf(target), modeOf(join(target, 'grove.db'))]).toEqual([0o700, 0o600]);
-    const restored = openStore({ directory: target });
+    const restored = openDeployStore({ directory: target });
     expect(restored.operatorKeys.list()).toMatchObject([operator]);
     restored.close();
     expect(openSecretBox(target).open(sealed.value, secretPlace)).toEqual({ ok: true, value: 'geheim' });
@@ -94,7 +94,7 @@ describe('a backup', () => {
     await refused(backup(), 'is damaged');
     expect(readFileSync(file)).toEqual(good);
     await done(restore());
-    const restored = openStore({ directory: target });
+    const restored = openDeployStore({ directory: target });
     expect(restored.operatorKeys.list()).toEqual([]);
     restored.close();
   });

@@ -4,8 +4,8 @@ import { open as openFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { openBlockFiles } from '../../src/deploy/files/store/block-files.ts';
 import { refOf, SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
-import { openBlockFiles } from '../../src/store/index.ts';
 
 const [bytes, otherBytes] = [Buffer.from('a block'), Buffer.from('another')];
 const block = refOf(bytes);

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { expect, it, onTestFinished } from 'vitest';
-import { openStore } from '../../src/store/index.ts';
+import { openDeployStore } from '../../src/deploy/store/index.ts';
 import { readMigrations } from '../../src/store/migrate.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
@@ -80,7 +80,7 @@ it('every app of a database of 0.2.0 goes on in its phase', () => {
       state, started_at) VALUES ('undone', 'on_change', 'changed', 1, 2, 7, '[]', '{}', 'succeeded', ''),
       ('undone', 'on_change', 'changed', 1, 3, 9, '[]', '{}', 'succeeded', '')`);
   database.close();
-  const store = openStore({ directory: directory.path });
+  const store = openDeployStore({ directory: directory.path });
   const found = store.apps.apps().map(({ definition, phase, hold }) => [definition.name, { phase, hold }]);
   const listed = store.apps.listing?.rows(['undone'], 1);
   store.close();
@@ -103,7 +103,7 @@ it('an app of a database of 0.3.0 keeps its phase, and the store then keeps the 
       phase_json, health_json) VALUES ('web', '{"name":"web"}', 1, 3, 2, 1, '', ?, '{"is":"healthy"}')`)
     .run(JSON.stringify(failedUndo));
   database.close();
-  const store = openStore({ directory: directory.path });
+  const store = openDeployStore({ directory: directory.path });
   const before = store.apps.app('web');
   const endings = { run: 'undo', count: 2, includesNewest: true } as const;
   store.apps.changeSafety('web', { phase: { is: 'settled' }, endings });

@@ -3,10 +3,11 @@ import { existsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { deployStoreExtension, openDeployStore } from '../../src/deploy/store/index.ts';
 import { payloadView } from '../../src/protocol/index.ts';
 import { Connection } from '../../src/store/database.ts';
 import { salvage } from '../../src/store/healing/salvage.ts';
-import { HealingStore, openStore, readRecord, readRecords } from '../../src/store/index.ts';
+import { HealingStore, readRecord, readRecords } from '../../src/store/index.ts';
 import { appOf } from '../deploy/apps/actors/app-fixture.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
@@ -20,9 +21,16 @@ async function runningMember() {
   const time = new ManualClock();
   const clock = Object.assign(time, { monotonicMs: () => time.now() });
   const verified = vi.fn(() => true);
-  function start(): HealingStore {
+  function start() {
     const record = readRecord(directory);
-    const started = new HealingStore({ directory, clock, record, warn: () => {}, verify: verified });
+    const started = new HealingStore({
+      extension: deployStoreExtension,
+      directory,
+      clock,
+      record,
+      warn: () => {},
+      verify: verified,
+    });
     onTestFinished(() => started.close());
     return started;
   }
@@ -175,7 +183,7 @@ it('with a raised capacity the reserve holds two versions, and a healing saves o
   const damaged = new Connection({ path: ':memory:', durability: 'normal', image: store.image() });
   onTestFinished(() => damaged.close());
   damaged.execute(`UPDATE grove_versions SET payload = zeroblob(${17 * 1_048_576})`);
-  const saved = openStore({ directory: ':memory:', image: salvage(damaged).image });
+  const saved = openDeployStore({ directory: ':memory:', image: salvage(damaged).image });
   onTestFinished(saved.close);
   expect(saved.historyHeads({ limit: 9, beforeSeq: 9 })).toMatchObject([{ seq: 2 }]);
 });

@@ -4,8 +4,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { openDeployStore } from '../../src/deploy/store/index.ts';
 import { Connection } from '../../src/store/database.ts';
-import { openStore } from '../../src/store/index.ts';
 import { migrate, migrationsDirectory, readMigrations, schemaVersion } from '../../src/store/migrate.ts';
 import {
   event,
@@ -48,7 +48,7 @@ describe('shipped migrations', () => {
   });
 
   it('make the five tables of the grove with exactly their columns', () => {
-    openStore({ directory: directory.path }).close();
+    openDeployStore({ directory: directory.path }).close();
     const database = new SqliteDatabase(file, { readonly: true });
     const columns = (table: string) =>
       database
@@ -89,7 +89,7 @@ describe('shipped migrations', () => {
 
   // g[verify store.byte-exact]
   it('hold ids and signatures as raw bytes and payloads as the canonical ones', () => {
-    const store = openStore({ directory: directory.path });
+    const store = openDeployStore({ directory: directory.path });
     const commit = payloadCommit(3, { extra: 'tēnā' });
     store.commitPayload(commit);
     store.close();
@@ -116,7 +116,7 @@ describe('a database of an earlier version', () => {
   it.each(readMigrations().map(({ version }) => version))('from version %i on keeps its data', (version) => {
     writeAtVersion(version);
     const reports: unknown[] = [];
-    const store = openStore({ directory: directory.path, log: (_, details) => reports.push(details) });
+    const store = openDeployStore({ directory: directory.path, log: (_, details) => reports.push(details) });
     const known = readMigrations().length;
     expect(reports).toEqual(version === known ? [] : [{ before: version, after: known }]);
 
@@ -178,7 +178,7 @@ describe('a database of an earlier version', () => {
       return before;
     };
     const start = () => {
-      const store = openStore({ directory: directory.path });
+      const store = openDeployStore({ directory: directory.path });
       const heads = store.historyHeads({ limit: 3, beforeSeq: 43 }).map(({ seq }) => seq);
       const versions = store.history({ limit: 2, beforeSeq: 42 }).map(({ version }) => version.seq);
       const hasIndex = Buffer.from(store.image()).includes('CREATE INDEX grove_version_heads');
@@ -208,20 +208,20 @@ describe('a database of an earlier version', () => {
     expect(schemaVersion(connection)).toBe(1);
     expect(() => connection.prepare('SELECT * FROM half').get()).toThrow('no such table');
     connection.close();
-    openStore({ directory: directory.path }).close();
+    openDeployStore({ directory: directory.path }).close();
   });
 });
 
 describe('a database of a newer version', () => {
   // g[verify store.newer-schema]
   it('is refused with both versions, and not touched', () => {
-    openStore({ directory: directory.path }).close();
+    openDeployStore({ directory: directory.path }).close();
     const newer = readMigrations().length + 1;
     const database = new SqliteDatabase(file);
     database.exec(`CREATE TABLE from_the_future (a TEXT); PRAGMA user_version = ${newer}`);
     database.close();
     const before = sha256(file);
-    expect(() => openStore({ directory: directory.path })).toThrow(
+    expect(() => openDeployStore({ directory: directory.path })).toThrow(
       expect.objectContaining({
         code: 'newer_schema',
         message: expect.stringContaining('update this program'),
@@ -235,7 +235,7 @@ describe('a database of a newer version', () => {
 // g[verify enrolment.labels]
 it('takes the labels that no token may give out from the history of an earlier program', () => {
   writeAtVersion(3);
-  const store = openStore({ directory: directory.path });
+  const store = openDeployStore({ directory: directory.path });
   const labels = store.formerLabels?.();
   store.close();
   expect(labels).toContain('node-2');

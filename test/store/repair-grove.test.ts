@@ -3,13 +3,13 @@ import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { type DeployNodeStore, deployStoreExtension, openDeployStore } from '../../src/deploy/store/index.ts';
 import { createNodeSigner, createVerifier } from '../../src/keys/index.ts';
 import { signPayload } from '../../src/protocol/index.ts';
 import type { Param } from '../../src/protocol/types.ts';
 import { recordOf } from '../../src/store/healing/node-record.ts';
 import { openOrHeal } from '../../src/store/healing/open-or-heal.ts';
 import { Reserve } from '../../src/store/healing/reserve.ts';
-import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { checkedHistoryBytesMax } from '../../src/store/limits.ts';
 import { createEphemeralIdentity } from '../../src/transport/identity.ts';
 import { groveId, payloadCommit, payloadOf, text } from './payload-fixture.ts';
@@ -73,6 +73,7 @@ describe('a stored grove that the disk damaged', () => {
         'grove_versions WHERE seq = 4',
       );
       const { store, lock, healed } = openOrHeal({
+        extension: deployStoreExtension,
         directory: directory.path,
         record,
         reserve: new Reserve(directory.path),
@@ -160,11 +161,11 @@ it('a start reads only the end of a long history, and older damage is found when
   store.close();
 });
 
-function open(isUsed = false): NodeStore {
-  return openStore({ directory: directory.path, verify: createVerifier(), isUsed });
+function open(isUsed = false): DeployNodeStore {
+  return openDeployStore({ directory: directory.path, verify: createVerifier(), isUsed });
 }
 
-function repairedAtStart(): NodeStore['repaired'] {
+function repairedAtStart(): DeployNodeStore['repaired'] {
   const store = open();
   store.close();
   return store.repaired;

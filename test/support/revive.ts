@@ -1,7 +1,7 @@
 import type { ArchivedFile } from '../../src/backup/archive.ts';
 import { databaseFileName } from '../../src/backup/node-files.ts';
 import { type Revival, reviveStore } from '../../src/backup/revival.ts';
-import { openStore } from '../../src/store/index.ts';
+import { openDeployStore } from '../../src/deploy/store/index.ts';
 
 /** Returns the files with the changed database. Throws `StoreError`. */
 export function revive(
@@ -9,7 +9,7 @@ export function revive(
   now: Date,
 ): Revival & { readonly files: readonly ArchivedFile[] } {
   const database = files.find(({ name }) => name === databaseFileName);
-  const store = openStore({ directory: ':memory:', image: database?.bytes ?? new Uint8Array() });
+  const store = openDeployStore({ directory: ':memory:', image: database?.bytes ?? new Uint8Array() });
   try {
     const revival = reviveStore(store, files, now);
     return {

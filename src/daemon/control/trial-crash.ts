@@ -2,11 +2,11 @@
 import { whenStoreFails } from '../../../actors/index.ts';
 import { trialName } from '../../../machines/index.ts';
 import { setbacksMax, watchedWave } from '../../deploy/rules.ts';
+import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { DeploySystem } from '../../deploy/system.ts';
-import type { NodeStore } from '../../store/index.ts';
 import type { StartHold } from '../library/start-wait.ts';
 
-export function holdAfterCrash(system: DeploySystem, store: NodeStore): StartHold {
+export function holdAfterCrash(system: DeploySystem, store: DeployNodeStore): StartHold {
   return { actor: system.supervisor.system.get(trialName), lasts: () => reportsCrash(system, store) };
 }
 
@@ -15,7 +15,7 @@ export function holdAfterCrash(system: DeploySystem, store: NodeStore): StartHol
  * The value on trial may have caused the last crash, and may crash the program again at the first call. So a member waits the full time,
  * in which its report can reach the leader and an abort can arrive. A leader that tries the value waits until it has counted its crash.
  */
-function reportsCrash({ standing, reporter, supervisor }: DeploySystem, store: NodeStore): boolean {
+function reportsCrash({ standing, reporter, supervisor }: DeploySystem, store: DeployNodeStore): boolean {
   const trial = standing?.trial;
   if (trial === undefined || (reporter.crashSeq ?? 0) < trial.id || reporter.ownTrial() === null)
     return false;

@@ -1,5 +1,6 @@
 /** Serves operators and new machines on the endpoint: their keys, the methods, and the feeds of the page. */
 import { whenStoreFails } from '../../../actors/index.ts';
+import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import { ownHostname } from '../../files/index.ts';
 import type { FeedHub } from '../../inspector/index.ts';
 import {
@@ -13,7 +14,6 @@ import {
   refuse,
   serveOperators,
 } from '../../operator/index.ts';
-import type { NodeStore } from '../../store/index.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { debugState } from '../control/debug-state.ts';
 import type { DefinitionsDirectory, DefinitionsOutcome } from '../definitions-directory.ts';
@@ -40,7 +40,7 @@ interface OperatorOptions {
 }
 
 interface OperatorParts {
-  readonly store: NodeStore;
+  readonly store: DeployNodeStore;
   readonly network: Network;
   readonly running: Running;
   readonly control: NodeControl;
@@ -102,7 +102,7 @@ const noConfiguration = refuse(
   'this node runs inside another program, which gives it its options: there is no config file to read again. To change them, call `close` and then `startNode`',
 );
 
-function openKeys(dataDir: string, store: NodeStore, log: NodeLog): AuthorisedKeys {
+function openKeys(dataDir: string, store: DeployNodeStore, log: NodeLog): AuthorisedKeys {
   return openAuthorisedKeys({
     dataDirectory: dataDir,
     store: store.operatorKeys,

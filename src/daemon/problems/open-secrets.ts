@@ -1,14 +1,14 @@
 /** Files with a secret that every user can read. An earlier release wrote them, or somebody has opened them since. */
 import { isOpen, modeInSeal, readMadeFrom } from '../../deploy/apps/index.ts';
+import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
-import type { NodeStore } from '../../store/index.ts';
 
 const filesMax = 10;
 
 // i[impl app.open-secret]
 /** By the node's records, so that a report touches no file. A definition that names an open mode has chosen it. */
-export function openSecrets({ apps }: NodeStore): readonly Problem[] {
+export function openSecrets({ apps }: DeployNodeStore): readonly Problem[] {
   const open = (apps.appsCount() === 0 ? [] : apps.apps()).flatMap(
     ({ definition: { name, params, render } }) => {
       if (!params.some(({ secret }) => secret)) return [];

@@ -1,6 +1,7 @@
 /** What deploying writes in the transaction of a version. */
-import type { PayloadCommit, StoredScope } from '../../ports/store.ts';
+import type { PayloadCommit } from '../../ports/store.ts';
 import type { RecordStep } from '../releases/ports/release-store.ts';
+import type { StoredScope } from './deploy-store.ts';
 
 export interface DeployCommit extends PayloadCommit {
   /** The apps that this payload asks to try again. */

@@ -4,12 +4,13 @@
  *
  * A batch is written before the next call that could see its rows, and that call throws the batch's errors.
  */
+
+import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { PayloadCommit, PeerRow, ReportRow, StoredEvent } from '../../ports/index.ts';
-import type { NodeStore } from '../../store/index.ts';
 
 const waitingWritesMax = 256;
 
-export function withBatchedWrites(store: NodeStore): NodeStore {
+export function withBatchedWrites(store: DeployNodeStore): DeployNodeStore {
   const commits: PayloadCommit[] = [];
   const events: StoredEvent[] = [];
   const peers: PeerRow[] = [];

@@ -1,13 +1,8 @@
 /** The fault "the store is damaged": what is left of a member's database, healed as the daemon does at its start. */
+
+import { type DeployNodeStore, deployStoreExtension } from '../../deploy/store/index.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
-import {
-  heal,
-  isHealable,
-  type NodeStore,
-  type PayloadCells,
-  recordOf,
-  withoutTable,
-} from '../../store/index.ts';
+import { heal, isHealable, type PayloadCells, recordOf, withoutTable } from '../../store/index.ts';
 
 /** `gone`: nothing is left. `fell-back`: the database is the node's last backup, as after a lost log. Any other word names a table that is lost. */
 export const storeDamages = [
@@ -35,7 +30,7 @@ interface Damaging {
 
 /** The healed database. The record is that of the moment of the damage. Null for a node that does not heal, such as the leader. */
 export function healedAfterDamage(
-  store: NodeStore,
+  store: DeployNodeStore,
   { how, backup, cells, nowMs, salt }: Damaging,
 ): Uint8Array | null {
   const record = recordOf(store);
@@ -43,5 +38,13 @@ export function healedAfterDamage(
   const serial = store.recording.raiseSerial(0);
   const damaged =
     how === 'gone' ? null : how === 'fell-back' ? (backup ?? null) : withoutTable(store.image(), how);
-  return heal({ damaged, record, serial, at: formatTimestamp(nowMs), salt, payloadCells: cells });
+  return heal({
+    extension: deployStoreExtension,
+    damaged,
+    record,
+    serial,
+    at: formatTimestamp(nowMs),
+    salt,
+    payloadCells: cells,
+  });
 }

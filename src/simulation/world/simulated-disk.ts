@@ -2,8 +2,10 @@
  * The disk of a simulated node: a real in-memory database with delays, crashes and a full disk. It outlives the
  * node's process.
  */
+
+import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { GroveStore, PayloadCommit } from '../../ports/index.ts';
-import { type NodeStore, StoreError } from '../../store/index.ts';
+import { StoreError } from '../../store/index.ts';
 import type { ChangePoint } from './simulated-hooks.ts';
 import type { UnflushedWrites } from './unflushed-writes.ts';
 
@@ -30,7 +32,7 @@ interface DiskConditions {
 }
 
 /** The store as one process of the node uses it. A dead process cannot write any more. */
-export function diskOf(store: NodeStore, around: DiskConditions): GroveStore {
+export function diskOf(store: DeployNodeStore, around: DiskConditions): GroveStore {
   const refuse = () => {
     if (around.isDead()) throw new StoreError('io', 'the process is gone');
     if (around.isFull()) throw new StoreError('disk_full', 'the disk is full: make room');
@@ -89,10 +91,10 @@ type Writing = <Given extends unknown[], Result>(
 ) => (...given: Given) => Result;
 
 function appsOf(
-  apps: NodeStore['apps'],
+  apps: DeployNodeStore['apps'],
   { writing, relaxed }: { readonly writing: Writing; readonly relaxed: Writing },
   reach: DiskConditions['reach'],
-): NodeStore['apps'] {
+): DeployNodeStore['apps'] {
   const between =
     <Given extends unknown[], Result>(
       before: CrashPoint,

@@ -7,13 +7,13 @@
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { canRecoverLost, hasOpenLoss, recoverLost } from '../../deploy/apps/store/lost-apps.ts';
 import { dropPageCache } from '../../files/index.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import type { StoreCare, StoreCondition, StoreNews } from '../../ports/store-care.ts';
 import { backOffMs, errorText, formatTimestamp } from '../../protocol/index.ts';
 import { findDamage } from '../copy-database.ts';
+import type { StoreExtension } from '../extension.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
 import {
@@ -24,16 +24,19 @@ import {
   withRereads,
   wrapErrors,
 } from '../store-error.ts';
+import { needsOf } from '../write-needs.ts';
 import { deleteDamagedCopies } from './damaged-files.ts';
 import { accessError, isDenied, readError } from './file-access.ts';
-import { appsOfDamagedCopies } from './heal.ts';
+import { hasOpenLoss, recoveries } from './heal.ts';
 import { isHealable } from './node-record.ts';
 import { causeOf, type Opened, type Opening, openOrHeal } from './open-or-heal.ts';
 import { type MachineRecord, recordFiles, type StoredRecord } from './record-files.ts';
 import { RecordKeeper } from './record-keeper.ts';
 import { Reserve, withRewoundLog } from './reserve.ts';
 
-interface HealingStoreOptions extends Pick<Opening, 'directory' | 'log' | 'verify' | 'isUsed'> {
+interface HealingStoreOptions<Tables extends object>
+  extends Pick<Opening, 'directory' | 'log' | 'verify' | 'isUsed'> {
+  readonly extension?: StoreExtension<Tables>;
   readonly clock: Clock;
   readonly warn: StoreLog;
   /** As it was read from the directory. */
@@ -54,31 +57,10 @@ const unreadableMsMax = 15_000;
 const reopenPauseMsMin = 5_000;
 const reopenPauseMsMax = 3_600_000;
 
-type Call = keyof (NodeStore & NodeStore['apps'] & NodeStore['operatorKeys'] & NodeStore['enrolments']);
-const calls = (...names: readonly Call[]): readonly string[] => names;
-
-/** Writes that a node can do without. They would give the reserve away before the version arrives that needs it. */
-const dispensable = calls('appendEvents', 'keepReports', 'savePeers', 'refuse');
-/** Writes that may store a decision, which the record takes at once. */
-const deciding = calls(
-  'leave',
-  'savePeers',
-  'authorise',
-  'revoke',
-  'ownMachine',
-  'createApp',
-  'removeApp',
-  'changeApp',
-  'changeSafety',
-  'finishOperation',
-);
-/** Writes that may revoke a right of a key or token. They must survive the loss of the write-ahead log. */
-const revoking = calls('authorise', 'revoke', 'withdraw', 'admit');
-
-export class HealingStore implements StoreCare {
+export class HealingStore<Tables extends object = object> implements StoreCare {
   /** Always the database that is open now. It is closed through `HealingStore.close`. */
-  readonly store: NodeStore;
-  readonly #options: HealingStoreOptions;
+  readonly store: NodeStore & Tables;
+  readonly #options: HealingStoreOptions<Tables>;
   readonly #reserve: Reserve;
   readonly #keeper: RecordKeeper;
   readonly #watchers = new Set<(news: StoreNews) => void>();
@@ -106,7 +88,7 @@ export class HealingStore implements StoreCare {
   #isClosed = false;
 
   /** Throws a `StoreError`. */
-  constructor(options: HealingStoreOptions) {
+  constructor(options: HealingStoreOptions<Tables>) {
     const { directory, clock, warn, record: found, hasToken = false } = options;
     this.#options = options;
     this.#reserve = new Reserve(directory);
@@ -123,7 +105,7 @@ export class HealingStore implements StoreCare {
       found,
     );
     this.#opened = this.#open(null);
-    const passing = this.#passingOn(() => this.#opened.store);
+    const passing = this.#passingOn<NodeStore & Tables>(() => this.#opened.store);
     const { condition, watch, record, reopen } = this;
     const committing = (commit: (version: PayloadCommit) => void) => (version: PayloadCommit) => {
       const isRevoking = this.#revokes(version);
@@ -230,7 +212,10 @@ export class HealingStore implements StoreCare {
     const { store, healed, unwritable } = opened;
     this.#reserve.capacityBytes = this.#guarded(() => withRereads(store.inForce))?.payload.capacity?.bytes;
     if (healed !== null) warn('the database was made anew from its record', { detail: healed });
-    if (unwritable === null) this.#guarded(() => recoverLost(store, appsOfDamagedCopies(directory), at));
+    if (unwritable === null)
+      this.#guarded(() => {
+        for (const recover of recoveries(store, directory)) recover(at);
+      });
     const nowMs = clock.monotonicMs();
     this.#failingSinceMs = unwritable !== null && isReadError(unwritable) ? nowMs : null;
     this.#checkDueMs = nowMs + (healed === null ? checkEveryMs : checkPauseMs);
@@ -243,32 +228,31 @@ export class HealingStore implements StoreCare {
   }
 
   /** An object like the one that `current` gives, whose functions call those of the object that it gives at that time. */
-  #passingOn<Part extends object>(current: () => Part): Part {
+  #passingOn<Part extends object>(current: () => object): Part {
     const member = (name: string) => Reflect.get(current(), name);
     const entries = Object.entries(current()).map(([name, value]) => {
       if (typeof value === 'function')
-        return [
-          name,
-          (...given: unknown[]) => this.#call(name, () => (member(name) as typeof value)(...given)),
-        ];
-      const isTable = typeof value === 'object' && value !== null && name !== 'repaired';
-      return [name, isTable ? this.#passingOn(() => member(name) as object) : value];
+        return [name, (...given: unknown[]) => this.#call(member(name), given)];
+      const isTable =
+        typeof value === 'object' && value !== null && name !== 'repaired' && name !== 'extension';
+      return [name, isTable ? this.#passingOn(() => member(name)) : value];
     });
     return Object.fromEntries(entries);
   }
 
-  #call<Result>(name: string, call: () => Result): Result {
+  #call(method: (...given: unknown[]) => unknown, given: unknown[]): unknown {
     if (this.#reopenError !== null) throw this.#reopenError;
-    const isDispensable = dispensable.includes(name);
+    const needs = needsOf(method);
+    const isDroppable = needs.includes('droppable');
     // A leader stores reports and addresses all day, and its record needs none of them.
     const leads = this.#keeper.newest?.node.is === 'leader';
-    if (deciding.includes(name) && !(leads && isDispensable)) this.#keeper.hurry();
+    if (needs.includes('record') && !(leads && isDroppable)) this.#keeper.hurry();
     else if (!leads) this.#keeper.touch();
-    const attempt = () => withRewoundLog(this.#opened.store.space, () => withRereads(call));
+    const attempt = () => withRewoundLog(this.#opened.store.space, () => withRereads(() => method(...given)));
     try {
-      if (isDispensable) this.#refuseWhenScarce();
-      const result = isDispensable ? attempt() : this.#reserve.withRoom(attempt);
-      if (revoking.includes(name)) this.#checkpoint();
+      if (isDroppable) this.#refuseWhenScarce();
+      const result = isDroppable ? attempt() : this.#reserve.withRoom(attempt);
+      if (needs.includes('checkpoint')) this.#checkpoint();
       return result;
     } catch (error) {
       if (error instanceof StoreError) this.#noteFailure(error);
@@ -388,8 +372,7 @@ export class HealingStore implements StoreCare {
     const { store, unwritable, isExclusive = false } = this.#opened;
     if (this.#awaitsHealing()) return true;
     if (!this.#reserve.hasRoom() || this.#lacksInodes) return false;
-    // Reopen only while no app runs: the app that freed the disk space may not have finished.
-    if (unwritable === null) return (isExclusive || this.#canRecoverLost) && store.apps.running().size === 0;
+    if (unwritable === null) return (isExclusive || this.#canRecoverLost) && !store.extension?.isBusy(store);
     if (accessError(directory) !== null) return false;
     return !isReadError(unwritable) || this.#hasFailedForLong() || readError(directory) === null;
   }
@@ -420,7 +403,7 @@ export class HealingStore implements StoreCare {
     if (this.#damage === null) {
       this.#isRowDamaged = false;
       this.#canRecoverLost =
-        this.#guarded(() => canRecoverLost(this.#opened.store, appsOfDamagedCopies(directory))) === true;
+        this.#guarded(() => [...recoveries(this.#opened.store, directory)].length > 0) === true;
       this.#tell('checked');
     }
     dropPageCache(recordFiles.map((name) => join(directory, name)));

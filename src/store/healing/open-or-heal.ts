@@ -8,7 +8,6 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasOpenLoss } from '../../deploy/apps/store/lost-apps.ts';
 import type { StoreCondition } from '../../ports/store-care.ts';
 import { isError } from '../../protocol/index.ts';
 import { Connection } from '../database.ts';
@@ -18,16 +17,22 @@ import { type NodeStore, type OpenStoreOptions, openStore } from '../open-store.
 import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from '../store-error.ts';
 import { deleteDamagedCopies, deleteUnusedDatabase, replaceDatabase } from './damaged-files.ts';
 import { accessError, readError } from './file-access.ts';
-import { heal } from './heal.ts';
+import { hasOpenLoss, heal } from './heal.ts';
 import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
-import { type HealableRecord, hasLocalState, isHealable, recordOf } from './node-record.ts';
+import {
+  type HealableRecord,
+  hasExtensionState,
+  hasLocalState,
+  isHealable,
+  recordOf,
+} from './node-record.ts';
 import type { StoredRecord } from './record-files.ts';
 import { type Reserve, withRewoundLog } from './reserve.ts';
 import { incidentId, restoreLeader } from './restore-state.ts';
 import { settleLog } from './stale-log.ts';
 
 export interface Opening
-  extends Pick<OpenStoreOptions, 'directory' | 'log' | 'warn' | 'clock' | 'verify' | 'isUsed'> {
+  extends Pick<OpenStoreOptions, 'directory' | 'log' | 'warn' | 'clock' | 'verify' | 'isUsed' | 'extension'> {
   readonly record: StoredRecord | null;
   readonly reserve: Reserve;
   /** Held by a node that opens its database again while it runs. */
@@ -71,6 +76,12 @@ const leaderAdvice =
 /** Throws a `StoreError`, as `openStore` does. For a member it is neither `corrupt`, `disk_full` nor `io`. */
 export function openOrHeal(opening: Opening): Opened {
   const { directory, record, reserve } = opening;
+  // The next record would lack that state, and a healing would lose it.
+  if (opening.extension === undefined && record !== null && hasExtensionState(record.node))
+    throw new StoreError(
+      'newer_schema',
+      `${directory} has state that this node cannot keep, such as apps: start the program that wrote it`,
+    );
   const member = isHealable(record?.node) ? { ...opening, ...record, record: record.node } : null;
   let { lock } = opening;
   try {
@@ -183,7 +194,7 @@ function openReadable(directory: string, open: () => NodeStore): NodeStore {
   }
 }
 
-/** Reads every app and address, whose damage SQLite does not always notice. */
+/** Reads every row that the record needs, whose damage SQLite does not always notice. */
 function withRowsRead(store: NodeStore): NodeStore {
   closingOnError(store, () => recordOf(store));
   return store;
@@ -228,7 +239,8 @@ export function causeOf({ details }: StoreError): string {
   return `the database is damaged (${String(details.reason ?? 'it is empty, or a row cannot be read')})`;
 }
 
-function healed({ directory, record, serial, at, verify }: MemberOpening, damage: string): Uint8Array {
+function healed(opening: MemberOpening, damage: string): Uint8Array {
+  const { directory, record, serial, at, verify, extension } = opening;
   const path = join(directory, databaseName);
   const image = heal({
     damaged: existsSync(path) ? path : null,
@@ -236,6 +248,7 @@ function healed({ directory, record, serial, at, verify }: MemberOpening, damage
     serial,
     at,
     salt: randomUUID(),
+    extension,
     ...(verify && { verify }),
   });
   if (image === null)
@@ -246,9 +259,9 @@ function healed({ directory, record, serial, at, verify }: MemberOpening, damage
 // g[impl healing.unwritable]
 /** The copy takes the versions of the leader, so that the member stays a hub and is heard. It refuses what an operator is promised to last. */
 function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
-  const { directory, verify } = opening;
-  const open = (image: Uint8Array) =>
-    openStore({ directory: ':memory:', image, isUsed: true, checksPages: true, ...(verify && { verify }) });
+  const { directory, verify, extension } = opening;
+  const reading = { extension, isUsed: true, checksPages: true, ...(verify && { verify }) };
+  const open = (image: Uint8Array) => openStore({ directory: ':memory:', image, ...reading });
   const image = readImage(join(directory, databaseName));
   const found =
     image === null

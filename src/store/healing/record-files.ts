@@ -18,11 +18,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { shortHashOf } from '../../deploy/apps/store/recorded-apps.ts';
 import { hashOf, readBytesUpTo, syncDirectory } from '../../files/index.ts';
-import type { RecordedValue } from '../../ports/store-care.ts';
 import { StoreError, withRereads, wrapErrors } from '../store-error.ts';
-import { hasLocalState, type NodeRecord } from './node-record.ts';
+import type { LocalState, NodeRecord } from './node-record.ts';
 
 export const recordFiles = ['record.1', 'record.2'] as const;
 
@@ -45,12 +43,9 @@ export interface StoredRecord {
   readonly node: NodeRecord;
 }
 
-type Kept = RecordedValue['kept'];
-type LongValues = { [hash: string]: Kept };
-
 const format = 'seedling-record-1';
 const nothing = Buffer.alloc(0);
-const blockBytes = 4_096;
+export const blockBytes = 4_096;
 const recordBytesMax = 64 * 1_048_576;
 
 // g[impl healing.two-copies]
@@ -94,30 +89,14 @@ export async function writeRecord(
   for (const { path, held } of copies) await overwrite(path, bytes, blocks === 'all' ? nothing : held);
 }
 
-function encode({ node, ...rest }: StoredRecord): string {
-  const longValues: LongValues = {};
-  const shortened = mapValues(node, (kept) => {
-    if (JSON.stringify(kept).length <= blockBytes) return kept;
-    const hash = shortHashOf(kept);
-    longValues[hash] = kept;
-    return hash;
-  });
-  return JSON.stringify({ longValues, node: shortened, ...rest });
+function encode({ node: whole, ...rest }: StoredRecord): string {
+  const { longValues, ...node } = { longValues: {}, ...whole };
+  return JSON.stringify({ longValues, node, ...rest });
 }
 
 function decode(json: string): StoredRecord {
-  const { longValues, ...record } = JSON.parse(json) as StoredRecord & { readonly longValues?: LongValues };
-  const expand = (kept: Kept) => (typeof kept === 'string' ? (longValues?.[kept] ?? kept) : kept);
-  return { ...record, node: mapValues(record.node, expand) };
-}
-
-function mapValues(node: NodeRecord, map: (kept: Kept) => Kept): NodeRecord {
-  if (!hasLocalState(node)) return node;
-  const apps = node.apps.map((app) => ({
-    ...app,
-    values: app.values.map((value) => ({ ...value, kept: map(value.kept) })),
-  }));
-  return { ...node, apps };
+  const { longValues = {}, ...record } = JSON.parse(json) as StoredRecord & Pick<LocalState, 'longValues'>;
+  return Object.keys(longValues).length === 0 ? record : { ...record, node: { longValues, ...record.node } };
 }
 
 async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<void> {

@@ -14,6 +14,7 @@
 import type { Clock } from '../../ports/clock.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import { backOffMs } from '../../protocol/index.ts';
+import type { StoreExtension } from '../extension.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
 import { StoreError, toStoreError, withRereads } from '../store-error.ts';
@@ -188,7 +189,9 @@ export class RecordKeeper {
     const isOutdated = this.#isOutdated();
     this.#pauseMs = Math.max(lookAfterMs, (clock.monotonicMs() - nowMs) / lookShare);
     if (!isOutdated) return;
-    if (!isDue && decisionsIn(this.#content) === decisionsIn(this.newest)) return this.touch();
+    const extension = this.#parts.store()?.extension;
+    if (!isDue && decisionsIn(this.#content, extension) === decisionsIn(this.newest, extension))
+      return this.touch();
     this.#writtenMs = nowMs;
     // A decision is written beyond the budget, and must not delay later writes for hours.
     if (isDue) this.#spentUntilMs = Math.max(this.#spentUntilMs, nowMs) + writeEarnedEveryMs;
@@ -246,18 +249,10 @@ export class RecordKeeper {
 }
 
 /** The parts of a record that come from a decision, and without which a healed node would act against it or stay away. */
-function decisionsIn(content: Content | null): string {
+function decisionsIn(content: Content | null, extension: StoreExtension | undefined): string {
   const node = content?.node;
   if (!hasLocalState(node)) return node?.is ?? '';
   const way = 'way' in node ? node.way : null;
-  const apps = node.apps.map((app) => [
-    app.name,
-    app.digest,
-    app.hold,
-    app.hasWorked,
-    app.undone !== null,
-    app.unconfirmed?.link != null,
-  ]);
   const place = way && [way.groveId, way.isRevoked, way.confirmed.line, way.targets.length > 0];
-  return JSON.stringify([node.is, place, apps, node.operatorKeys, node.machineId]);
+  return JSON.stringify([node.is, place, extension?.decisionsIn(node), node.operatorKeys, node.machineId]);
 }

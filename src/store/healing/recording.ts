@@ -17,10 +17,7 @@ export interface Recording {
   raiseSerial(recorded: number): number;
 }
 
-export function recordingOf(
-  connection: Connection,
-  { membership, floors, notes }: Required<GroveTables>,
-): Recording {
+export function recordingOf(connection: Connection, { membership, floors, notes }: GroveTables): Recording {
   const changes = connection.prepare<{ readonly count: number }>('SELECT total_changes() AS count');
   const machine = connection.prepare<{ readonly id: string }>('SELECT machine_id AS id FROM own_machine');
   return {

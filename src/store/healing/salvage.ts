@@ -1,4 +1,7 @@
-/** Copies the rows that can still be read from a damaged database into a new one in memory. */
+/**
+ * Copies the rows that can still be read from a damaged database into a new one in memory. It goes by the whole schema of `migrations`,
+ * so that a store without an extension saves the extension's rows too.
+ */
 import { Connection, type SqlValue } from '../database.ts';
 import { salvagedHistoryBytesMax } from '../limits.ts';
 import { migrate, schemaVersion, shippedMigrations } from '../migrate.ts';

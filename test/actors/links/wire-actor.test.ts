@@ -10,10 +10,10 @@ import type { NodeResources } from '../../../actors/node-resources.ts';
 import { createPayloadCache } from '../../../actors/payloads/payload-cache.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import type { PeerToWire } from '../../../machines/peer/peer-events.ts';
+import { openDeployStore } from '../../../src/deploy/store/index.ts';
 import type { Link, LinkClosed } from '../../../src/ports/index.ts';
 import { closeCodes, digestPayload, parseMessage } from '../../../src/protocol/index.ts';
 import { emptyDatabase } from '../../../src/simulation/world/genesis.ts';
-import { openStore } from '../../../src/store/index.ts';
 import { createGroveLinks } from '../../../src/transport/index.ts';
 import { exampleHello, examplePayload, noon, leader as signer, versionOf } from '../../protocol/fixtures.ts';
 import { afterThisTest, firstAddress, Inbox, startEndpoint, text } from '../../transport/fixture.ts';
@@ -50,7 +50,7 @@ function emptyParts() {
 /** What the wire needs of a node, and a supervisor-like parent that notes what it says. */
 async function startWire() {
   const { ours, accepted } = await linkedPair();
-  const store = openStore({ directory: ':memory:', image: emptyDatabase() });
+  const store = openDeployStore({ directory: ':memory:', image: emptyDatabase() });
   afterThisTest(() => store.close());
   const links = createLinkTable();
   links.put(ours);

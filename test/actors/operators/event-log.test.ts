@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { unsupervisedInbox } from '../../../actors/inbox.ts';
 import { createEventLog, type EventLog } from '../../../actors/operators/event-log.ts';
+import { type DeployNodeStore, openDeployStore } from '../../../src/deploy/store/index.ts';
 import type { EventDelivery, GroveStore } from '../../../src/ports/index.ts';
-import { type NodeStore, openStore } from '../../../src/store/index.ts';
 import { StoreError } from '../../../src/store/store-error.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { withDatabase } from '../../support/migrated-database.ts';
 
 let directory: string;
-let store: NodeStore;
+let store: DeployNodeStore;
 let clock: ManualClock;
 let wallMs: number;
 let full: boolean;
@@ -26,7 +26,7 @@ beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'grove-events-'));
   clock = new ManualClock();
   [wallMs, full, unreadable, writes, warnings] = [Date.UTC(2026, 4, 7), false, false, 0, []];
-  store = openStore({ directory: withDatabase(directory) });
+  store = openDeployStore({ directory: withDatabase(directory) });
   log = openLog();
 });
 afterEach(() => {

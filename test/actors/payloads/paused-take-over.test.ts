@@ -1,6 +1,6 @@
 /** Takeovers in a grove that is large enough for its drafts to pause. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { openStore } from '../../../src/store/index.ts';
+import { openDeployStore } from '../../../src/deploy/store/index.ts';
 import { operator, TestGrove, type TestNode, until } from '../test-grove.ts';
 
 let grove: TestGrove;
@@ -51,7 +51,7 @@ it('a node that stops in the pause of its takeover refuses it, and stores no new
   const { seq } = standby;
   const answer = takeOver();
   await standby.stop();
-  const store = openStore({ directory });
+  const store = openDeployStore({ directory });
   const stored = store.inForce()?.payload.seq;
   store.close();
   expect([(await answer).ok, stored]).toEqual([false, seq]);

@@ -4,14 +4,14 @@ import type { NodeResources } from '../../../actors/node-resources.ts';
 import { createPayloadCache } from '../../../actors/payloads/payload-cache.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import { publishChange } from '../../../actors/payloads/publish-change.ts';
+import { openDeployStore } from '../../../src/deploy/store/index.ts';
 import { signPayload } from '../../../src/protocol/index.ts';
-import { openStore } from '../../../src/store/index.ts';
 import { examplePayload, leader, noon } from '../../protocol/fixtures.ts';
 import { operator } from '../test-grove.ts';
 
 // g[verify terms.understood]
 it('a payload with a field of a newer program is forwarded, and the leader refuses to publish on top of it', () => {
-  const store = openStore({ directory: ':memory:' });
+  const store = openDeployStore({ directory: ':memory:' });
   const cache = createPayloadCache(store, leader, plainWork);
   const { signed, digest } = signPayload({ ...examplePayload(), quorum: 3 }, leader);
   cache.put(signed, digest);

@@ -10,8 +10,8 @@ import { FileWatch } from '../../../src/deploy/apps/actors/file-watch.ts';
 import { storeApp, writeFor } from '../../../src/deploy/apps/actors/phase-writer.ts';
 import { createAppChanges } from '../../../src/deploy/apps/changes/index.ts';
 import { createAppActions, createHookRunner, KeptFiles } from '../../../src/deploy/apps/index.ts';
+import { openDeployStore } from '../../../src/deploy/store/index.ts';
 import { openSecretBox } from '../../../src/keys/secret-box/index.ts';
-import { openStore } from '../../../src/store/index.ts';
 import { appOf, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 
 const names = ['aaa', 'bbb', 'ccc', 'ddd', 'eee'];
@@ -20,7 +20,7 @@ const appsCount = 200;
 // g[verify apps.files-kept]
 it('the files of two hundred apps are read once, and only looked at when they are compared again', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'grove-compared-'));
-  const store = openStore({ directory });
+  const store = openDeployStore({ directory });
   const runner = createHookRunner({ clock: systemClock, environment: {}, node: 'compared' });
   const actions = createAppActions({ runner, kept: new KeptFiles(directory, systemClock.now) });
   onTestFinished(() => {

@@ -1,15 +1,15 @@
 /** Reading a long history while the node continues its work. */
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { type DeployNodeStore, openDeployStore } from '../../../src/deploy/store/index.ts';
 import { readHistory } from '../../../src/operator/read-history.ts';
 import type { GroveStore } from '../../../src/ports/index.ts';
 import { emptyDatabase } from '../../../src/simulation/world/genesis.ts';
-import { type NodeStore, openStore } from '../../../src/store/index.ts';
 import { signerOf, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { payloadCommit, text } from '../../store/payload-fixture.ts';
 
-let store: NodeStore;
+let store: DeployNodeStore;
 beforeEach(() => {
-  store = openStore({ directory: ':memory:', image: emptyDatabase() });
+  store = openDeployStore({ directory: ':memory:', image: emptyDatabase() });
   for (let seq = 1; seq <= 30; seq += 1) commit(seq);
 });
 afterEach(() => store.close());
@@ -92,7 +92,7 @@ describe('the history', () => {
     store.commitPayload(payloadCommit(99));
     const [entry] = await readHistory(parts, { limit: 1 });
     expect(entry).toMatchObject({ seq: 99, changes: [{ change: 'param-unset' }] });
-    const other = openStore({ directory: ':memory:', image: emptyDatabase() });
+    const other = openDeployStore({ directory: ':memory:', image: emptyDatabase() });
     other.commitPayload(payloadCommit(99));
     expect(await readHistory({ ...parts, store: other }, { limit: 1 })).toMatchObject([
       { seq: 99, changes: [], is_first_stored: true },

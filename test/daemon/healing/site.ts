@@ -14,8 +14,8 @@ import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
-import { shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
-import type { RecordedValue } from '../../../src/ports/store-care.ts';
+import type { RecordedValue } from '../../../src/deploy/apps/ports/app-record.ts';
+import { appsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
 import { writeRecord } from '../../../src/store/healing/record-files.ts';
 import { readRecord } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
@@ -115,7 +115,7 @@ export function recorded({ dataDir, system }: OperatedNode, release: string): Pr
   return soon(() => {
     const node = readRecord(dataDir)?.node;
     expect(node).toMatchObject({ way: { confirmed: { seq: system.standing?.version.seq } } });
-    const values = node?.is === 'member' ? node.apps.flatMap((app) => app.values) : [];
+    const values = node?.is === 'member' ? (appsIn(node)?.apps ?? []).flatMap((app) => app.values) : [];
     const releases = values.filter(({ name }) => name === 'release').map(({ kept }) => kept);
     expect(releases).toMatchObject([{ good: release }, { good: release }]);
   });
@@ -154,11 +154,17 @@ export function forgetDefinitions(dataDir: string): Promise<void> {
 
 /** Leaves only the hash of this param's value, as 0.4.0 does beyond 64 KiB. */
 export function forgetValue(dataDir: string, param: string): Promise<void> {
+  const values = appsIn(readRecord(dataDir)?.node ?? {})?.apps.flatMap((app) => app.values) ?? [];
+  const hashes = values.flatMap(({ name, kept }) => (name === param ? shortHashOf(kept) : []));
+  // A long value has its hash in its place already, and its text under that hash.
   const forget = (value: RecordedValue) =>
-    value.name === param ? { ...value, kept: shortHashOf(value.kept) } : value;
-  return editRecord(dataDir, (name, value) =>
-    name === 'values' && Array.isArray(value) ? value.map(forget) : value,
-  );
+    value.name === param && typeof value.kept !== 'string'
+      ? { ...value, kept: shortHashOf(value.kept) }
+      : value;
+  return editRecord(dataDir, (name, value) => {
+    if (hashes.includes(name)) return undefined;
+    return name === 'values' && Array.isArray(value) ? value.map(forget) : value;
+  });
 }
 
 function editRecord(dataDir: string, edit: (name: string, value: unknown) => unknown): Promise<void> {

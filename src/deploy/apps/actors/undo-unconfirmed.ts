@@ -18,7 +18,6 @@ import type { Needs } from '../../../../actors/node-resources.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { stopWithOrphans } from '../../../../machines/index.ts';
 import type { GroveStore } from '../../../ports/index.ts';
-import type { RecordedApp, UnconfirmedChange } from '../../../ports/store-care.ts';
 import type { ChangeHandler, ChangeOutcome, RunningTask } from '../../ports.ts';
 import type { AppSeed, CheckerToHealth, ToChecker } from '../machine/app-events.ts';
 import type {
@@ -28,6 +27,7 @@ import type {
   VerdictDone,
   VerdictInput,
 } from '../machine/worker-context.ts';
+import type { RecordedApp, UnconfirmedChange } from '../ports/app-record.ts';
 import {
   type AppFacts,
   type AppRunKind,

@@ -5,6 +5,7 @@ import type { RequestActor } from '../../../protocol/types.ts';
 import type { Connections, Writer } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import { boundedLimit, limitSql, operationsPerAppMax } from '../../../store/limits.ts';
+import { type Declared, reads, write } from '../../../store/write-needs.ts';
 import type {
   AppStore,
   CheckResult,
@@ -56,7 +57,7 @@ type OperationMethods =
 export function operationsTable({
   durable,
   relaxed: connection,
-}: Connections): Pick<AppStore, OperationMethods> {
+}: Connections): Declared<Pick<AppStore, OperationMethods>> {
   const one = connection.prepare<OperationColumns>('SELECT * FROM app_operations WHERE id = ?');
   const newest = connection.prepare<OperationColumns>(
     `SELECT * FROM app_operations WHERE app_name = ? ORDER BY id DESC ${limitSql}`,
@@ -107,15 +108,25 @@ export function operationsTable({
   }
 
   return {
-    finishOperation: (end) => (end.safety === undefined ? finishRelaxed(end) : finishDurably(end)),
-    running: () => new Map(running.all().map(({ app_name, kind }) => [app_name, kind])),
-    noteRestart: (id) => {
+    ...reads({
+      running: () => new Map(running.all().map(({ app_name, kind }) => [app_name, kind])),
+      operation: (id: number) => {
+        const columns = one.get(id);
+        return columns === undefined ? null : read(columns);
+      },
+      operations: (app: string, limit: number) =>
+        newest.all(app, boundedLimit(limit, operationsPerAppMax)).map(read),
+    }),
+    finishOperation: write('record', (end) =>
+      end.safety === undefined ? finishRelaxed(end) : finishDurably(end),
+    ),
+    noteRestart: write('plain', (id) => {
       noteRestart.run(id);
-    },
-    noteExit: (id, isLastStep) => {
+    }),
+    noteExit: write('plain', (id, isLastStep) => {
       noteExit.run(Number(isLastStep), id);
-    },
-    noteChecks: (id, checks) => {
+    }),
+    noteChecks: write('plain', (id, checks) => {
       const known = parseJson<readonly CheckResult[]>(one.get(id)?.checks_json ?? '[]', connection.path);
       const others = known.filter(
         ({ name, passed }) => !checks.some((check) => check.name === name && check.passed === passed),
@@ -125,19 +136,15 @@ export function operationsTable({
         output: shortOutput(check.output, checkOutputBytesMax),
       }));
       saveChecks.run({ id, json: JSON.stringify([...others, ...added]) });
-    },
-    interruptOperations: (at) =>
+    }),
+    interruptOperations: write('plain', (at) =>
       connection.write(() => {
         const found = running.all().map(read);
         for (const row of found) if (row.restartBegun) countRestartAsDone(row, at);
         if (found.length > 0) interrupt.run(at);
         return found.map((row) => ({ ...row, state: row.restartBegun ? 'succeeded' : 'interrupted' }));
       }),
-    operation: (id) => {
-      const columns = one.get(id);
-      return columns === undefined ? null : read(columns);
-    },
-    operations: (app, limit) => newest.all(app, boundedLimit(limit, operationsPerAppMax)).map(read),
+    ),
   };
 }
 

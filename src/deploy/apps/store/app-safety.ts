@@ -2,6 +2,7 @@
 
 import type { Connections, SqlParameter, Writer } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
+import { type Declared, reads, write } from '../../../store/write-needs.ts';
 import type { DeployCommit } from '../../ports/deploy-commit.ts';
 import type { AppSafetyRow, AppStore } from '../ports/app-store.ts';
 import {
@@ -47,8 +48,8 @@ function turnMsOf([, , , confirm, check]: Times): number | null {
 export function safetyTable({
   durable,
   relaxed,
-}: Connections): Pick<AppStore, 'changeSafety' | 'safety' | 'noteInherited'> {
-  const write = safetyWriter(durable);
+}: Connections): Declared<Pick<AppStore, 'changeSafety' | 'safety' | 'noteInherited'>> {
+  const writeSafety = safetyWriter(durable);
   const inherit = relaxed.prepare('UPDATE apps SET inherited = ? WHERE name = ?');
   const preparing = fieldsWith('role', 'prepare').map((field) => `definition_json -> '${field}'`);
   const rows = durable.prepare<SafetyColumns>(
@@ -112,11 +113,13 @@ export function safetyTable({
   }
 
   return {
-    changeSafety: (app, change) => durable.write(() => write(app, change)),
-    safety: readAll,
-    noteInherited: (app, differences) => {
+    ...reads({
+      safety: readAll,
+    }),
+    changeSafety: write('record', (app, change) => durable.write(() => writeSafety(app, change))),
+    noteInherited: write('plain', (app, differences) => {
       inherit.run(differences?.join('\n') ?? null, app);
-    },
+    }),
   };
 }
 

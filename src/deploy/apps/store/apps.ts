@@ -3,6 +3,7 @@
 import { assert } from '../../../protocol/index.ts';
 import type { Connections, Writer } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
+import { type Declared, reads, write } from '../../../store/write-needs.ts';
 import type {
   AppChange,
   AppFileRow,
@@ -81,8 +82,8 @@ const forgetOfferSql = 'DELETE FROM app_offers WHERE app_name = ?';
 export function appsTable(
   connections: Connections,
   mappings: MappingsTable,
-  assigned: () => readonly AssignedText[] = () => [],
-): AppStore {
+  assigned: () => readonly AssignedText[],
+): Declared<AppStore> {
   const { durable, relaxed } = connections;
   const insert = durable.prepare(
     `INSERT INTO apps (name, definition_json, installed, generation, told_generation, attempts, last_error, created_at, signed_value)
@@ -122,35 +123,37 @@ export function appsTable(
   };
   const changeDurably = changeWriter(durable);
   const changeRelaxed = changeWriter(relaxed);
-  const { clear: _clear, markChanged: _markChanged, markJoined: _markJoined, ...mappingReads } = mappings;
+  const { clear: _clear, markChanged: _markChanged, markJoined: _markJoined, ...ofMappings } = mappings;
 
   return {
-    ...readApps(durable),
+    ...reads({
+      ...readApps(durable),
+      ...replacedSecretsTable(durable),
+      ...leftSecretsTable(durable),
+    }),
     ...operationsTable(connections),
     ...safetyTable(connections),
-    ...replacedSecretsTable(durable),
-    ...leftSecretsTable(durable),
-    ...mappingReads,
+    ...ofMappings,
     ...filesTable(relaxed),
-    listing: listingTable(relaxed),
+    listing: reads(listingTable(relaxed)),
     assignments: assignmentsTable(durable, {
       assigned,
       insertApp,
       deleteApp,
       markMissed: mappings.markMissed,
     }),
-    createApp: (row) => durable.write(() => insertApp(row)),
-    removeApp: (name) => durable.write(() => deleteApp(name)),
-    changeApp: (change) => (change.durable ? changeDurably(change) : changeRelaxed(change)),
-    rewriteValue: (app, param, isDelivered) => {
+    createApp: write('record', (row) => durable.write(() => insertApp(row))),
+    removeApp: write('record', (name) => durable.write(() => deleteApp(name))),
+    changeApp: write('record', (change) => (change.durable ? changeDurably(change) : changeRelaxed(change))),
+    rewriteValue: write('plain', (app, param, isDelivered) => {
       rewrite.run({ app, ...param, isDelivered: Number(isDelivered) });
-    },
-    noteFailure: (app, detail) => {
+    }),
+    noteFailure: write('plain', (app, detail) => {
       noteFailure.run(detail, app);
-    },
-    owe: (app, reason) => {
+    }),
+    owe: write('plain', (app, reason) => {
       setPendingRun.run({ app, reason });
-    },
+    }),
   };
 }
 
@@ -300,7 +303,7 @@ function redefinitionWriter(connection: Writer): (change: AppChange) => void {
 type FileMethods = 'files' | 'saveFile' | 'noteFiles' | 'forgetFilesSeen';
 
 // g[impl apps.files-kept]
-function filesTable(connection: Writer): Pick<AppStore, FileMethods> {
+function filesTable(connection: Writer): Declared<Pick<AppStore, FileMethods>> {
   const files = connection.prepare<AppFileRow>(
     'SELECT target, seal, made_from AS madeFrom FROM app_files WHERE app_name = ? ORDER BY target',
   );
@@ -317,16 +320,18 @@ function filesTable(connection: Writer): Pick<AppStore, FileMethods> {
     "UPDATE apps SET files_state = 'unseen', difference = NULL WHERE files_state IS NOT 'unseen'",
   );
   return {
-    files: (app) => files.all(app),
-    saveFile: (app, file) => {
+    ...reads({
+      files: (app: string) => files.all(app),
+    }),
+    saveFile: write('plain', (app, file) => {
       save.run({ app, ...file });
-    },
-    noteFiles: (app, state, difference) => {
+    }),
+    noteFiles: write('plain', (app, state, difference) => {
       note.run({ app, state, difference });
-    },
-    forgetFilesSeen: () => {
+    }),
+    forgetFilesSeen: write('plain', () => {
       forget.run();
-    },
+    }),
   };
 }
 

@@ -1,7 +1,10 @@
 /** `app_offers` and `app_left_values`, and how far each signed app has followed its param. */
 
+import type { ParamRow } from '../../../ports/store.ts';
+import { appOfParam, memoized } from '../../../protocol/index.ts';
 import type { Writer } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
+import { type Declared, reads, write } from '../../../store/write-needs.ts';
 import type { NewAppRow } from '../ports/app-store.ts';
 import type { AssignedText, Assignment, AssignmentStore, OfferAnswer } from '../ports/signed-apps.ts';
 
@@ -13,8 +16,16 @@ interface AssignmentSources {
   readonly deleteApp: (app: string) => void;
 }
 
-export function assignmentsTable(connection: Writer, sources: AssignmentSources): AssignmentStore {
-  return { ...readAssignments(connection, sources), ...writeAssignments(connection, sources) };
+/** The texts in the params of the kind `app`, without the empty ones. */
+export const assignedTexts = memoized((rows: readonly ParamRow[]): readonly AssignedText[] =>
+  rows.flatMap(({ name, value, version_seq: seq }) => {
+    const app = value === '' ? null : appOfParam(name);
+    return app === null ? [] : [{ app, value, seq }];
+  }),
+);
+
+export function assignmentsTable(connection: Writer, sources: AssignmentSources): Declared<AssignmentStore> {
+  return { ...reads(readAssignments(connection, sources)), ...writeAssignments(connection, sources) };
 }
 
 // g[impl signed.waiting] g[impl signed.kept-outside]
@@ -62,7 +73,7 @@ function readAssignments(
 function writeAssignments(
   connection: Writer,
   { assigned, insertApp, deleteApp, markMissed }: AssignmentSources,
-): Omit<AssignmentStore, 'all' | 'of' | 'hasAssigned'> {
+): Declared<Omit<AssignmentStore, 'all' | 'of' | 'hasAssigned'>> {
   const answer = connection.prepare(
     'INSERT OR REPLACE INTO app_offers (app_name, value, seq, answer_json) VALUES (?, ?, ?, ?)',
   );
@@ -95,12 +106,16 @@ function writeAssignments(
   const dropAll = connection.prepare('DELETE FROM app_left_values WHERE app_name = ?');
 
   return {
-    noteAnswer: ({ app, value, seq }, given) =>
+    ...reads({
+      leftValues: (app: string) => left.all(app).map((row) => ({ ...row, isSecret: row.isSecret === 1 })),
+    }),
+    noteAnswer: write('plain', ({ app, value, seq }, given) =>
       connection.write(() => {
         answer.run(app, value, seq, JSON.stringify(given));
         prune.run(JSON.stringify(assigned().map((text) => text.app)));
       }),
-    begin: (definition, values, createdAt) =>
+    ),
+    begin: write('plain', (definition, values, createdAt) =>
       connection.write(() => {
         const generation = values.length === 0 ? 1 : 2;
         insertApp({
@@ -119,7 +134,8 @@ function writeAssignments(
           dropOne.run(definition.name, name);
         }
       }),
-    replace: (definition, { lastGood, prepared }) => {
+    ),
+    replace: write('plain', (definition, { lastGood, prepared }) => {
       const { name: app, signed } = definition;
       replace.run({
         app,
@@ -128,14 +144,14 @@ function writeAssignments(
         prepared,
         lastGood: Number(lastGood),
       });
-    },
+    }),
     // g[impl signed.own-values]
-    end: (app) =>
+    end: write('plain', (app) =>
       connection.write(() => {
         leave.run({ app });
         deleteApp(app);
       }),
-    leftValues: (app) => left.all(app).map((row) => ({ ...row, isSecret: row.isSecret === 1 })),
-    dropLeftValues: (app) => dropAll.run(app) > 0,
+    ),
+    dropLeftValues: write('plain', (app) => dropAll.run(app) > 0),
   };
 }

@@ -6,9 +6,10 @@
  * today. What must always hold: a part is taken only if it has the recorded hash, and a missing part is reported as lost.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { GroveStore } from '../../../ports/store.ts';
-import type { Healing, RecordedApp } from '../../../ports/store-care.ts';
+import type { Healing } from '../../../ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../../../protocol/index.ts';
+import type { DeployStore } from '../../ports/deploy-store.ts';
+import type { RecordedApp } from '../ports/app-record.ts';
 import type { AppStore } from '../ports/app-store.ts';
 import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
 
@@ -58,52 +59,33 @@ export function followedValue(apps: AppStore, app: string, param: string) {
   return { good: row.value, wanted: row.value };
 }
 
-/** Whether a healing lost data, and no operator has dismissed the loss. */
-export function hasOpenLoss(healing: Healing | null | undefined): healing is Healing {
-  return healing != null && healing.lost.length > 0 && healing.isDismissed !== true;
-}
-
-/** Whether a damaged database holds a lost app or value. `copies` is read lazily, and only while a loss is open. */
-export function canRecoverLost(store: GroveStore, copies: Iterable<AppStore>): boolean {
-  if (!hasOpenLoss(store.notes().healing)) return false;
-  for (const saved of copies) if (findLost(store, saved) !== null) return true;
-  return false;
-}
-
 // g[impl healing.tried-again]
-/** Call it before the actors start. `at`: now, RFC 3339 UTC. */
-export function recoverLost(store: GroveStore, copies: Iterable<AppStore>, at: string): void {
-  if (!hasOpenLoss(store.notes().healing)) return;
+/** The step that takes back the lost definitions and values in the damaged copy; null if it holds none. `at`: now, RFC 3339 UTC. */
+export function findLost(store: DeployStore, { apps: saved }: DeployStore): ((at: string) => void) | null {
   const { apps } = store;
-  for (const saved of copies) {
-    const found = findLost(store, saved);
-    if (found === null) continue;
-    for (const { app, param: name, wanted: value } of found.values) {
+  const { healing = null, lostApps } = store.notes();
+  if (healing === null) return null;
+  const completed = completedFrom(saved, { apps: lostApps ?? [] });
+  const values = healing.lost.flatMap((part) => {
+    const [{ app, param }, hash] = [part, healing.hashes?.[keyOf(part)]];
+    if (param === undefined || hash === undefined || !isMissed(apps, saved, part)) return [];
+    const kept = savedValue(saved, app, param, hash);
+    return kept === null ? [] : [{ app, param, wanted: kept.wanted }];
+  });
+  if (values.length + completed.definitions.length === 0) return null;
+  return (at) => {
+    for (const { app, param: name, wanted: value } of values) {
       const row = apps.app(app);
       // An app without a row gets the value when it is revived.
       if (row === null) continue;
       const plain = { map: null, told: false, progress: [], operation: null, durable: true };
       apps.changeApp({ ...plain, app, at, generation: row.generation + 1, values: [{ name, value }] });
     }
-    const back = new Set(found.values.map(keyOf));
-    const lost = found.healing.lost.filter((part) => !back.has(keyOf(part)));
-    store.keepNotes({ healing: { ...found.healing, lost }, lostApps: found.apps });
-    createLocalApps(apps, found, at);
-  }
-}
-
-/** The lost definitions and values that the damaged copy `saved` holds; null if it holds none. */
-function findLost(store: GroveStore, saved: AppStore) {
-  const { healing, lostApps } = store.notes();
-  if (!hasOpenLoss(healing)) return null;
-  const completed = completedFrom(saved, { apps: lostApps ?? [] });
-  const values = healing.lost.flatMap((part) => {
-    const [{ app, param }, hash] = [part, healing.hashes?.[keyOf(part)]];
-    if (param === undefined || hash === undefined || !isMissed(store.apps, saved, part)) return [];
-    const kept = savedValue(saved, app, param, hash);
-    return kept === null ? [] : [{ app, param, wanted: kept.wanted }];
-  });
-  return values.length + completed.definitions.length === 0 ? null : { healing, values, ...completed };
+    const back = new Set(values.map(keyOf));
+    const lost = healing.lost.filter((part) => !back.has(keyOf(part)));
+    store.keepNotes({ healing: { ...healing, lost }, lostApps: completed.apps });
+    createLocalApps(apps, completed, at);
+  };
 }
 
 /** False once the param was set, unset or redefined since the loss. */

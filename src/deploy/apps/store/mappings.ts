@@ -2,8 +2,9 @@
 
 import type { ParamRow } from '../../../ports/store.ts';
 import { assert } from '../../../protocol/index.ts';
-import type { Connections, Writer } from '../../../store/database.ts';
+import type { Writer } from '../../../store/database.ts';
 import { bytesToUuid } from '../../../store/encoding.ts';
+import { type Declared, reads, write } from '../../../store/write-needs.ts';
 import type {
   AppChange,
   AppRedefinition,
@@ -14,7 +15,7 @@ import type {
 } from '../ports/app-store.ts';
 import { mappingsMax } from '../rules/index.ts';
 
-type MappingReads =
+type MappingMethods =
   | 'mappings'
   | 'mappingsOf'
   | 'mappingsCount'
@@ -30,7 +31,7 @@ type MappingReads =
   | 'groveId'
   | 'groveParam';
 
-export interface MappingsTable extends Pick<AppStore, MappingReads> {
+export interface MappingsTable extends Declared<Pick<AppStore, MappingMethods>> {
   /** Part of a payload's transaction: mappings of these grove params wait for the change numbered `seq`. */
   markChanged(names: readonly string[], seq: number): void;
   /** Part of the transaction of a grove's first payload: signed apps give up the followed values that this grove lacks. */
@@ -51,10 +52,10 @@ function followedColumn(column: 'name' | 'version_seq'): string {
 }
 
 // g[impl healing.followed-values]
-/** `verified` gives a param as it was projected from the payload. Without it the rows on the disk are believed. */
+/** `verified` gives a param as it was projected from the payload. */
 export function mappingsTable(
-  { durable }: Connections,
-  verified?: (name: string) => ParamRow | undefined,
+  durable: Writer,
+  verified: (name: string) => ParamRow | undefined,
 ): MappingsTable {
   const remove = durable.prepare(
     'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?',
@@ -84,29 +85,28 @@ export function mappingsTable(
        WHERE signed_value IS NOT NULL AND value IS NOT NULL)`,
   );
   const groveId = durable.prepare<{ readonly grove_id: Uint8Array }>('SELECT grove_id FROM grove_membership');
-  const stored = durable.prepare<ParamRow>(
-    `SELECT name, kind, value, version_seq FROM ${followable} WHERE name = ?`,
-  );
-  const groveParam: MappingsTable['groveParam'] = (name) => {
-    const row = verified === undefined ? stored.get(name) : verified(name);
+  const groveParam: AppStore['groveParam'] = (name) => {
+    const row = verified(name);
     return row === undefined ? null : { name, kind: row.kind, value: row.value, seq: row.version_seq };
   };
 
   return {
-    ...readMappings(durable, groveParam),
-    ...readFollows(durable),
+    ...reads({
+      ...readMappings(durable, groveParam),
+      ...readFollows(durable),
+      groveId: () => {
+        const columns = groveId.get();
+        return columns === undefined ? null : bytesToUuid(columns.grove_id);
+      },
+      groveParam,
+    }),
     ...changedSide(durable),
-    unmap: (app, appParam) => remove.run(app, appParam) > 0,
-    markMissed: () => missed.run(),
+    unmap: write('plain', (app, appParam) => remove.run(app, appParam) > 0),
+    markMissed: write('plain', () => missed.run()),
     // g[impl signed.kept-outside]
     markJoined: (seq) => {
       markSigned.run(seq);
     },
-    groveId: () => {
-      const columns = groveId.get();
-      return columns === undefined ? null : bytesToUuid(columns.grove_id);
-    },
-    groveParam,
     // g[impl mapping.leave]
     clear: () => {
       clear.run();
@@ -117,8 +117,8 @@ export function mappingsTable(
 
 function readMappings(
   connection: Writer,
-  groveParam: MappingsTable['groveParam'],
-): Pick<MappingsTable, 'mappings' | 'mappingsOf' | 'misfits' | 'mappingsCount' | 'pending' | 'pendingOf'> {
+  groveParam: AppStore['groveParam'],
+): Pick<AppStore, 'mappings' | 'mappingsOf' | 'misfits' | 'mappingsCount' | 'pending' | 'pendingOf'> {
   const all = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined} ORDER BY app_name, app_param_name`,
   );
@@ -159,7 +159,7 @@ function readMappings(
 // g[impl report.missing]
 function readFollows(
   connection: Writer,
-): Pick<MappingsTable, 'missingFollows' | 'followedParams' | 'checkedParams' | 'requiredParams'> {
+): Pick<AppStore, 'missingFollows' | 'followedParams' | 'checkedParams' | 'requiredParams'> {
   const missing = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined}
      WHERE ${followedColumn('name')} IS NULL AND EXISTS (SELECT 1 FROM grove_membership)

@@ -1,7 +1,9 @@
 /** The apps' part of a node's record. `revive-app.ts` reads it back. */
 
 import { hashOf } from '../../../files/index.ts';
-import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../../../ports/store-care.ts';
+import type { LocalState } from '../../../store/healing/node-record.ts';
+import { blockBytes } from '../../../store/healing/record-files.ts';
+import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../ports/app-record.ts';
 import type { AppRow, AppStore } from '../ports/app-store.ts';
 import {
   type AppDefinition,
@@ -16,6 +18,54 @@ export interface RecordedApps {
   /** The definitions of unsigned apps. Absent in a record of 0.4.0. */
   readonly definitions?: readonly AppDefinition[];
   readonly apps: readonly RecordedApp[];
+}
+
+type Kept = RecordedValue['kept'];
+
+/** The node's own part of a record, with the apps. A long value is replaced by its hash. */
+export function withApps(
+  own: LocalState,
+  store: AppStore,
+  lost: readonly RecordedApp[],
+): LocalState & RecordedApps {
+  const { definitions, apps: stored } = recordedApps(store);
+  const longValues: { [hash: string]: Kept } = {};
+  const apps = mapValues([...stored, ...lost], (kept) => {
+    if (JSON.stringify(kept).length <= blockBytes) return kept;
+    const hash = shortHashOf(kept);
+    longValues[hash] = kept;
+    return hash;
+  });
+  return { ...(Object.keys(longValues).length > 0 && { longValues }), definitions, ...own, apps };
+}
+
+/** The apps with their long values. Null for the record of a node that did not deploy, which says nothing about them. */
+export function appsIn(record: object): RecordedApps | null {
+  if (!hasApps(record)) return null;
+  const { definitions = [], apps, longValues } = record;
+  const expand = (kept: Kept) => (typeof kept === 'string' ? (longValues?.[kept] ?? kept) : kept);
+  return { definitions, apps: mapValues(apps, expand) };
+}
+
+function hasApps(
+  record: object,
+): record is RecordedApps & { readonly longValues?: { readonly [hash: string]: Kept } } {
+  return 'apps' in record;
+}
+
+function mapValues(apps: readonly RecordedApp[], map: (kept: Kept) => Kept): readonly RecordedApp[] {
+  return apps.map((app) => ({ ...app, values: app.values.map((one) => ({ ...one, kept: map(one.kept) })) }));
+}
+
+export function decisionsIn(record: LocalState) {
+  return appsIn(record)?.apps.map((app) => [
+    app.name,
+    app.digest,
+    app.hold,
+    app.hasWorked,
+    app.undone !== null,
+    app.unconfirmed?.link != null,
+  ]);
 }
 
 export function recordedApps(store: AppStore): Required<RecordedApps> {

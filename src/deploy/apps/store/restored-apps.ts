@@ -6,17 +6,19 @@
  * Without a record the machine may be another one, on which no command has run yet. Each app then runs once, as `outdated-backup.ts` says.
  */
 
-import type { RecordedApp, RejoinRoute } from '../../../ports/store-care.ts';
+import type { RejoinRoute } from '../../../ports/store-care.ts';
 import { isLater } from '../../../protocol/index.ts';
 import type { NodeRecord } from '../../../store/healing/node-record.ts';
-import { holdApps, restoreApps, unconfirmedIn } from '../../../store/healing/restore-state.ts';
-import type { NodeStore } from '../../../store/open-store.ts';
+import { holdApps } from '../../../store/healing/restore-state.ts';
+import type { DeployNodeStore } from '../../store/index.ts';
+import type { RecordedApp } from '../ports/app-record.ts';
 import { afterRestore, isRunFor } from '../rules/index.ts';
-import { recordedApps } from './recorded-apps.ts';
+import { restoreApps, unconfirmedIn } from './heal-apps.ts';
+import { appsIn, recordedApps } from './recorded-apps.ts';
 
 // i[impl restore.apps]
 /** Returns the apps that run once after the start. `at`: RFC 3339 UTC. */
-export function markAppsRestored(store: NodeStore, at: string): readonly string[] {
+export function markAppsRestored(store: DeployNodeStore, at: string): readonly string[] {
   const seq = store.inForce()?.payload.seq ?? 0;
   store.keepNotes({ restoredAt: at, restore: { at, seq } });
   const rows = store.apps.apps();
@@ -32,22 +34,24 @@ export function markAppsRestored(store: NodeStore, at: string): readonly string[
 
 // g[impl window.restored-in-place]
 /** Follows `markAppsRestored`. `record`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
-export function keepWhatRan(store: NodeStore, record: NodeRecord): readonly string[] {
+export function keepWhatRan(store: DeployNodeStore, record: NodeRecord): readonly string[] {
   const { restore, lostApps } = store.notes();
   if (restore == null || !('way' in record) || !canCatchUp(store, record.way)) return [];
   // Release 0.6.0 wrote this field while its record did not tell what the services had run.
   if ('restore' in record) return [];
+  const recorded = appsIn(record);
+  if (recorded === null) return [];
   store.keepNotes({ restore: { ...restore, hasRecord: true } });
   // The record knows no more than the backup about an app that has not worked since an earlier restore.
-  const unknown = new Set(record.apps.flatMap(({ name, restored }) => (restored ? name : [])));
+  const unknown = new Set(recorded.apps.flatMap(({ name, restored }) => (restored ? name : [])));
   for (const { definition, phase } of store.apps.apps()) {
-    const { confirmed } = record.apps.find(({ name }) => name === definition.name) ?? {};
+    const { confirmed } = recorded.apps.find(({ name }) => name === definition.name) ?? {};
     if (!unknown.has(definition.name))
       store.apps.changeSafety(definition.name, { phase, restored: null, ...(confirmed && { confirmed }) });
   }
   const { definitions, apps } = recordedApps(store.apps);
   const saved = new Map([...apps, ...(lostApps ?? [])].map((app) => [app.name, app]));
-  const ahead = record.apps.flatMap((ran) => aheadOf(saved.get(ran.name), ran) ?? []);
+  const ahead = recorded.apps.flatMap((ran) => aheadOf(saved.get(ran.name), ran) ?? []);
   if (ahead.length === 0) return [];
   for (const app of ahead) saved.set(app.name, { ...app, migratesAfter: 'restore' });
   const local = definitions.filter(({ name }) => saved.get(name)?.isSigned === false);
@@ -56,12 +60,12 @@ export function keepWhatRan(store: NodeStore, record: NodeRecord): readonly stri
   // That version becomes no floor, because an operator may restore nodes to give up its whole term.
   holdApps(store, { ...record.way, backupSeq: restore.seq });
   // An unconfirmed change may be what keeps that version away, and is then undone as in a healing.
-  store.keepNotes({ unconfirmedApps: unconfirmedIn(record).filter(({ name }) => saved.has(name)) });
+  store.keepNotes({ unconfirmedApps: unconfirmedIn(recorded).filter(({ name }) => saved.has(name)) });
   return ahead.map(({ name }) => name);
 }
 
 /** Catching up needs a peer to send the recorded version, and a record at least as recent as the backup. */
-function canCatchUp(store: NodeStore, way: RejoinRoute): boolean {
+function canCatchUp(store: DeployNodeStore, way: RejoinRoute): boolean {
   const held = store.inForce();
   return (
     held?.payload.grove_id === way.groveId &&

@@ -8,10 +8,11 @@
  * An app with `on_drift: report` gets no such repair, which would overwrite an edit. The comparison of its files reports what differs.
  */
 
-import type { NotesStore } from '../../../ports/grove-notes.ts';
-import type { RecordedApp } from '../../../ports/store-care.ts';
+import type { NotesAccess } from '../../../ports/index.ts';
 import { assert } from '../../../protocol/index.ts';
 import type { Connection } from '../../../store/database.ts';
+import { type Declared, write } from '../../../store/write-needs.ts';
+import type { RecordedApp } from '../ports/app-record.ts';
 import type { AppChange, AppRow, AppStore } from '../ports/app-store.ts';
 import {
   type AppDefinition,
@@ -30,9 +31,9 @@ import { digestOf } from './recorded-apps.ts';
 /** The store of apps, in which an app that a healing has lost is revived when its definition comes back. */
 export function revivingApps(
   connection: Connection,
-  apps: AppStore,
-  notes: Pick<NotesStore, 'notes' | 'keepNotes'>,
-): AppStore {
+  apps: Declared<AppStore>,
+  notes: NotesAccess,
+): Declared<AppStore> {
   const created = ({ name }: AppDefinition, create: () => void) =>
     connection.write(() => {
       create();
@@ -48,10 +49,12 @@ export function revivingApps(
     });
   return {
     ...apps,
-    createApp: (row) => created(row.definition, () => apps.createApp(row)),
+    createApp: write(apps.createApp.needs, (row) => created(row.definition, () => apps.createApp(row))),
     assignments: {
       ...apps.assignments,
-      begin: (definition, ...rest) => created(definition, () => apps.assignments.begin(definition, ...rest)),
+      begin: write(apps.assignments.begin.needs, (definition, ...rest) =>
+        created(definition, () => apps.assignments.begin(definition, ...rest)),
+      ),
     },
   };
 }

@@ -3,11 +3,12 @@
 import type { DamageReport } from '../../../store/damage.ts';
 import type { Connection } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
+import { type Declared, reads, write } from '../../../store/write-needs.ts';
 import { type AppRecord, recordedEntries } from '../../rules.ts';
 import type { RecordProgress, RecordStep, ReleaseStore } from '../ports/release-store.ts';
 
 /** `put` and `clear` are part of the caller's transaction. */
-export interface ReleasesTable extends ReleaseStore {
+export interface ReleasesTable extends Declared<ReleaseStore> {
   put(step: RecordStep): void;
   clear(): void;
 }
@@ -54,11 +55,13 @@ export function releasesTable(connection: Connection, damage: DamageReport): Rel
     if (apps.length > 0) for (const { app } of pruneEnded.all()) pruneTexts.run(app, '[]');
   };
   return {
-    progress: () => read<RecordProgress>(''),
-    apps: () => selectApps.all().map(({ app }) => app),
-    record: (app) => read<AppRecord>(app),
-    text: (app, digest) => selectText.get(app, digest)?.value ?? null,
-    keep: (step) => connection.writeUnflushed(() => put(step)),
+    ...reads({
+      progress: () => read<RecordProgress>(''),
+      apps: () => selectApps.all().map(({ app }) => app),
+      record: (app: string) => read<AppRecord>(app),
+      text: (app: string, digest: string) => selectText.get(app, digest)?.value ?? null,
+    }),
+    keep: write('plain', (step) => connection.writeUnflushed(() => put(step))),
     put,
     clear: () => connection.execute('DELETE FROM grove_release_records; DELETE FROM grove_release_texts'),
   };

@@ -1,13 +1,13 @@
 /** `grove_version_scopes`: what each of the last versions that this node published has touched. A missing row only costs time. */
 
-import type { GroveStore, StoredScope } from '../../../ports/store.ts';
 import type { DamageReport } from '../../../store/damage.ts';
 import type { Connection } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import type { DeployCommit } from '../../ports/deploy-commit.ts';
+import type { DeployTables, StoredScope } from '../../ports/deploy-store.ts';
 import { suspectsMax } from '../../rules.ts';
 
-export interface ScopesTable extends Pick<GroveStore, 'scopeAt'> {
+export interface ScopesTable extends Pick<DeployTables, 'scopeAt'> {
   /** Part of the version's transaction. */
   keep(commit: DeployCommit): void;
   clear(): void;

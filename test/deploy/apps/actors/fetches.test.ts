@@ -6,15 +6,16 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stillFetching } from '../../../../src/cli/fetch-wait.ts';
 import { fleetControl } from '../../../../src/deploy/apps/methods/read-fleet.ts';
 import { type AppDefinition, debianArchitecture } from '../../../../src/deploy/apps/rules/index.ts';
+import { markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import { nodeBytes } from '../../../../src/deploy/files/actors/block-room.ts';
 import type { AppActions, DefinitionVerifier } from '../../../../src/deploy/ports.ts';
 import { pinOfSource, prospectOf } from '../../../../src/deploy/rules.ts';
+import { openDeployStore } from '../../../../src/deploy/store/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';
 import { type MadeSource, madeSource, noise } from '../../../../src/simulation/world/made-source.ts';
 import { refOf, SimulatedBlocks } from '../../../../src/simulation/world/simulated-blocks.ts';
 import { SimulatedFiles } from '../../../../src/simulation/world/simulated-files.ts';
 import { SimulatedSigners, signedValue } from '../../../../src/simulation/world/simulated-signers.ts';
-import { markAppsRestored, openStore } from '../../../../src/store/index.ts';
 import {
   adviceOf,
   NodeClock,
@@ -284,7 +285,7 @@ describe('an http check without `for`', () => {
 });
 
 async function restoreOnNewDisk(image: Uint8Array): Promise<void> {
-  const store = openStore({ directory: ':memory:', image });
+  const store = openDeployStore({ directory: ':memory:', image });
   await site.stop();
   markAppsRestored(store, formatTimestamp(leader.clock.now()));
   const directory = grove.directory();

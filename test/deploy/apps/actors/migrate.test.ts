@@ -3,6 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
+import { keepWhatRan, markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
+import { deployStoreExtension, openDeployStore } from '../../../../src/deploy/store/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';
 import { SimulatedFiles } from '../../../../src/simulation/world/simulated-files.ts';
 import type { HookBehaviour } from '../../../../src/simulation/world/simulated-hooks.ts';
@@ -13,7 +15,7 @@ import {
 } from '../../../../src/simulation/world/simulated-signers.ts';
 import { heal } from '../../../../src/store/healing/heal.ts';
 import { isHealable } from '../../../../src/store/healing/node-record.ts';
-import { keepWhatRan, markAppsRestored, openStore, recordOf } from '../../../../src/store/index.ts';
+import { recordOf } from '../../../../src/store/index.ts';
 import { NodeClock, type NodeOptions, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, paramOf } from './app-fixture.ts';
 
@@ -127,7 +129,7 @@ async function startFrom(image: Uint8Array) {
 }
 
 function restore(backup = site.store.image(), { isInPlace = false } = {}) {
-  const store = openStore({ directory: ':memory:', image: backup });
+  const store = openDeployStore({ directory: ':memory:', image: backup });
   markAppsRestored(store, formatTimestamp(leader.clock.now()));
   if (isInPlace) keepWhatRan(store, recordOf(site.store));
   const image = store.image();
@@ -245,7 +247,7 @@ describe('migrate', () => {
     expect(await restore(backup, { isInPlace: true })).toEqual(migrating('3'));
     const record = recordOf(site.store);
     const incident = { damaged: null, serial: 1, at: formatTimestamp(site.clock.now()), salt: '' };
-    const healed = isHealable(record) ? heal({ ...incident, record }) : null;
+    const healed = isHealable(record) ? heal({ extension: deployStoreExtension, ...incident, record }) : null;
     expect(await startFrom(healed ?? expect.unreachable())).toEqual(plainly('3'));
     expect(await deploy('2')).toEqual(plainly('2'));
   });

@@ -10,6 +10,8 @@ import {
   afterWaitForRetry,
   decide,
 } from '../../../../src/deploy/apps/rules/index.ts';
+import { keepWhatRan, markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
+import { deployStoreExtension, openDeployStore } from '../../../../src/deploy/store/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';
 import { SimulatedFiles } from '../../../../src/simulation/world/simulated-files.ts';
 import {
@@ -19,13 +21,7 @@ import {
 } from '../../../../src/simulation/world/simulated-signers.ts';
 import { heal } from '../../../../src/store/healing/heal.ts';
 import { isHealable } from '../../../../src/store/healing/node-record.ts';
-import {
-  keepWhatRan,
-  markAppsRestored,
-  type NodeRecord,
-  openStore,
-  recordOf,
-} from '../../../../src/store/index.ts';
+import { type NodeRecord, recordOf } from '../../../../src/store/index.ts';
 import { migrationsDirectory } from '../../../../src/store/migrate.ts';
 import {
   NodeClock,
@@ -144,7 +140,7 @@ async function restore({
   forMs?: number;
   record?: NodeRecord;
 } = {}): Promise<void> {
-  const store = openStore({ directory: ':memory:', image: backup });
+  const store = openDeployStore({ directory: ':memory:', image: backup });
   markAppsRestored(store, formatTimestamp(leader.clock.now()));
   if (!keepsFiles) files = new SimulatedFiles();
   if (record !== undefined) keepWhatRan(store, record);
@@ -167,7 +163,9 @@ const interruptions = {
   'a healing': () => {
     const record = recordOf(site.store);
     const incident = { at: formatTimestamp(site.clock.now()), salt: '' };
-    const healed = isHealable(record) ? heal({ damaged: null, record, serial: 1, ...incident }) : null;
+    const healed = isHealable(record)
+      ? heal({ extension: deployStoreExtension, damaged: null, record, serial: 1, ...incident })
+      : null;
     return startFrom(healed ?? new Uint8Array());
   },
 };

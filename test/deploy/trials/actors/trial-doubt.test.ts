@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { disownTrial } from '../../../../actors/index.ts';
 import { trialName } from '../../../../machines/index.ts';
 import { reviveStore } from '../../../../src/backup/revival.ts';
-import { openStore } from '../../../../src/store/index.ts';
+import { openDeployStore } from '../../../../src/deploy/store/index.ts';
 import { problemsOf, rollout } from '../../../actors/test-grove.ts';
 import { createPureSigner } from '../../../support/pure-signer.ts';
 import {
@@ -123,7 +123,7 @@ describe('a trial in doubt', () => {
   it('is paused after a restore of the leader, also from a backup of the newest version', async () => {
     await tryRelease('1.6');
     await leader.stop();
-    const store = openStore({ directory: optionsOf(leader.number).directory });
+    const store = openDeployStore({ directory: optionsOf(leader.number).directory });
     reviveStore(store, [], new Date(leader.clock.now()));
     store.close();
     startAgain(leader);

@@ -4,13 +4,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { actorOfApp } from '../../../../machines/index.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
+import { markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import type { DefinitionVerifier } from '../../../../src/deploy/ports.ts';
 import { neverOpens } from '../../../../src/deploy/rules.ts';
+import { openDeployStore } from '../../../../src/deploy/store/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';
 import { SimulatedFiles } from '../../../../src/simulation/world/simulated-files.ts';
 import type { HookBehaviour } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { SimulatedSigners, signedValue } from '../../../../src/simulation/world/simulated-signers.ts';
-import { markAppsRestored, openStore } from '../../../../src/store/index.ts';
 import {
   type NodeOptions,
   problemsOf,
@@ -420,7 +421,7 @@ describe('a restore without a record', () => {
   async function restore(image: Uint8Array): Promise<void> {
     await site.stop();
     const directory = grove.directory();
-    const store = openStore({ directory: ':memory:', image });
+    const store = openDeployStore({ directory: ':memory:', image });
     markAppsRestored(store, formatTimestamp(leader.clock.now()));
     writeFileSync(join(directory, 'grove.db'), store.image());
     store.close();
@@ -457,7 +458,7 @@ describe('a restore without a record', () => {
   it('delays no run days later for a version that the first peer named and never sent', async () => {
     await install();
     await site.stop();
-    const store = openStore({ directory: options.directory ?? '' });
+    const store = openDeployStore({ directory: options.directory ?? '' });
     const atMs = site.clock.now() - 2 * day;
     const greeting = { seq: 900, isLeader: false, atMs };
     markAppsRestored(store, formatTimestamp(atMs));

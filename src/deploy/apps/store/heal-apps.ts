@@ -1,0 +1,40 @@
+/** Puts the apps of a record into a database that lacks them. */
+import type { SavedRows } from '../../../store/extension.ts';
+import type { HealableRecord, LeaderRecord } from '../../../store/healing/node-record.ts';
+import type { DeployStore } from '../../ports/deploy-store.ts';
+import type { RecordedApp } from '../ports/app-record.ts';
+import { completedFrom, withLosses } from './lost-apps.ts';
+import { appsIn, createLocalApps, type RecordedApps, recordedApps } from './recorded-apps.ts';
+
+const appTables = ['apps', 'app_params', 'grove_param_mappings', 'grove_mapping_progress'];
+
+export function healApps(
+  store: DeployStore,
+  record: HealableRecord | LeaderRecord,
+  { at, isCurrent, isWhole, healing }: SavedRows,
+): void {
+  const recorded = appsIn(record);
+  if (recorded === null) return;
+  const areWhole = appTables.every(isWhole);
+  const areCurrent = isCurrent && areWhole && isWhole('grove_notes');
+  const restored = areCurrent ? { apps: [] } : completedFrom(store.apps, recorded);
+  if (!areCurrent) restoreApps(store, restored, areWhole, at);
+  store.keepNotes({ unconfirmedApps: 'way' in record ? unconfirmedIn(recorded) : [] });
+  if (healing !== null) store.keepNotes({ healing: withLosses(healing, record.healing, restored) });
+}
+
+export function unconfirmedIn({ apps }: RecordedApps): readonly RecordedApp[] {
+  return apps.filter(({ unconfirmed }) => unconfirmed !== null);
+}
+
+// g[impl healing.apps]
+/** Keeps the apps that are as the record says, and revives the others from it. A signed app waits for its payload in the note `lostApps`. */
+export function restoreApps(store: DeployStore, record: RecordedApps, areWhole: boolean, at: string): void {
+  const { apps } = store;
+  const saved = new Set(areWhole ? recordedApps(apps).apps.map((app) => JSON.stringify(app)) : []);
+  const intact = new Set(record.apps.filter((app) => saved.has(JSON.stringify(app))).map(({ name }) => name));
+  const lostApps = record.apps.filter(({ name }) => !intact.has(name));
+  for (const { definition } of apps.apps()) if (!intact.has(definition.name)) apps.removeApp(definition.name);
+  store.keepNotes({ lostApps });
+  createLocalApps(apps, { ...record, apps: lostApps }, at);
+}
