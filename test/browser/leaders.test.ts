@@ -112,6 +112,7 @@ describe('the page of a grove whose leader changes', () => {
     const page = await browser.open(leader);
     await act(page, 'clinic-2', 'Hand over to clinic-2');
     await press(page, 'Hand over to clinic-2');
+    await press(page, 'Hand over anyway');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await member.stop('SIGKILL');
     await goTo(page, 'overview');
