@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { released } from '../releases.mjs';
 import { Router, tryEach, until } from './machines.mjs';
+import { changePassword, goBack, publishService, serviceOf } from './password-service.mjs';
 import { foundGrove, makeImage, readRecipe } from './recipes.mjs';
 import { packageOf, repack } from './signed-apps.mjs';
 import { packReleased } from './upgrades.mjs';
@@ -34,6 +35,9 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
   for (const machine of [office, clinic])
     await machine.run(`systemctl stop nginx; seedling-ctl apps trust '${key}'`);
   await foundGrove(office, [clinic]);
+  await publishService(office, [office, clinic], 'signing');
+  const services = () => Promise.all([office, clinic].map(serviceOf));
+  let running = await services();
   office.write(
     'upgrade-grove.yaml',
     readRecipe('upgrade-grove.yaml').replace(/(install, \S+)\]/, '$1, --link-for, "5"]'),
@@ -63,6 +67,7 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
       assert.match(await office.run('seedling-ctl apps fleet upgrade-grove'), /this release is broken/);
       assert.equal(packageOf(clinic), before);
       assert.equal(await clinic.run("find /usr/lib/grove -name '*.cache'"), '');
+      assert.deepEqual(await services(), running);
     },
     'the block stores were neither copied nor erased': async () => {
       assert.match(clinic.read('/srv/saved'), /grove\.db/);
@@ -75,6 +80,7 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
       const { output } = await office.attempt('seedling-ctl set greeting hello --wait --all --timeout 2m');
       assert.match(output, /failed on clinic, and was undone.*run `seedling-ctl retry/s);
       assert.equal(await tries(), '1');
+      running = await services();
     },
     'retry upgrades the site': async () => {
       await clinic.run('rm /srv/fails');
@@ -86,12 +92,20 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
       await office.run(
         `seedling-ctl unset app-upgrade-grove --on clinic --wait; ${publish} --try-on clinic --bake 3s --promote`,
       );
-      const running = join(office.root, 'var/lib/grove-upgrade/running');
-      await until('the leader begins', async () => existsSync(running), upgradeMsMax);
+      const upgrading = join(office.root, 'var/lib/grove-upgrade/running');
+      await until('the leader begins', async () => existsSync(upgrading), upgradeMsMax);
       assert.equal(packageOf(clinic), newest);
-      await until('the leader is done', async () => !existsSync(running), upgradeMsMax);
+      await until('the leader is done', async () => !existsSync(upgrading), upgradeMsMax);
       assert.equal(packageOf(office), newest);
       await office.run('seedling-ctl set greeting upgraded; seedling-ctl rollout --wait --all --timeout 2m');
+    },
+    'the service has kept its process on both machines, and takes a new password': async () => {
+      assert.deepEqual(await services(), running);
+      await changePassword(office, [office, clinic], 'after-the-upgrade');
+    },
+    'both machines go back by hand, and the service keeps its process': async () => {
+      await office.run('seedling-ctl unset app-upgrade-grove --wait --all');
+      await goBack(office, [clinic, office], releasedDeb);
     },
   });
 }

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { released } from '../releases.mjs';
 import { say } from './machines.mjs';
+import { changePassword, goBack, publishService, serviceOf } from './password-service.mjs';
 
 /** @typedef {import('./machines.mjs').Site} Site */
 /** @typedef {import('./install-page.mjs').Packages} Packages */
@@ -46,22 +47,26 @@ export async function tryUpgrades(site, { deb }, upgrade) {
   await leader.run(`seedling-ctl set text one --wait --all
     printf hidden-word | seedling-ctl set token - --kind password
     seedling-ctl set app-sign --kind app --file sign.yaml --wait --all`);
+  await publishService(leader, [leader, member], 'key');
 
   const state = 'seedling-ctl fingerprint; cat /var/lib/sign-runs /etc/sign';
   for (const machine of [member, leader]) {
-    const before = await machine.run(state);
+    const before = [await machine.run(state), await serviceOf(machine)];
     machine.receive(deb);
     await machine.run(upgrade);
     assert.ok(!(await machine.run('seedling-ctl version')).includes(released));
     // A barrier: each machine reports this version only after any runs that its restart caused.
     await leader.run(`seedling-ctl set upgraded ${machine.name}; seedling-ctl rollout --wait --all`);
-    assert.equal(await machine.run(state), before);
+    assert.deepEqual([await machine.run(state), await serviceOf(machine)], before);
     await leader.run(`seedling-ctl set text ${machine.name} --wait --all`);
     for (const each of [leader, member]) assert.equal(each.read('/etc/sign'), `${machine.name} hidden-word`);
+    await changePassword(leader, [leader, member], `new-on-${machine.name}`);
   }
   say(
     `a grove of version ${released} is upgraded by hand, one machine after the other: no app runs, and later changes arrive`,
   );
+  await goBack(leader, [member, leader], releasedDeb);
+  say('both machines go back by hand, and the service keeps its process');
 }
 
 /**
