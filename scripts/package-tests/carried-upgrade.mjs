@@ -78,7 +78,7 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
     'it is not tried again, after a reboot either': async () => {
       await clinic.reboot();
       const { output } = await office.attempt('seedling-ctl set greeting hello --wait --all --timeout 2m');
-      assert.match(output, /failed on clinic, and was undone.*run `seedling-ctl retry/s);
+      assert.match(output, /clinic undid .*\n.*fix it and run `seedling-ctl retry/);
       assert.equal(await tries(), '1');
       running = await services();
     },

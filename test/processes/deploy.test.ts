@@ -21,7 +21,11 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   await formGrove(place, office, site);
   await office.ask('rename', 'member 0', 'site');
   await office.ask('group', 'add', 'sites', 'site');
-  const words = ['--data-dir', office.dataDir, 'apps', 'deploy', at('shop.json'), '--key', key.file];
+  const wordsFor = (dataDir: string, keyFile: string) => [
+    ...['--data-dir', dataDir],
+    ...['apps', 'deploy', at('shop.json'), '--key', keyFile],
+  ];
+  const words = wordsFor(office.dataDir, key.file);
   const deploy = (...more: string[]) => ctl([...words, ...more]);
   const release = (text: string) => writeFileSync(at('shop/page'), text);
   const shop = {
@@ -40,7 +44,9 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   expect(await deploy()).toMatchObject(refused(2, 'not set anywhere yet: add --on'));
   expect(await deploy('--on', 'north')).toMatchObject(refused(1, 'north'));
   expect(await deploy('--on', 'sites', '--try-on', 'north')).toMatchObject(refused(1, 'north'));
-  expect(await deploy('--on', 'sites', '--data-dir', site.dataDir)).toMatchObject(refused(1, 'leader'));
+  expect(await ctl([...wordsFor(site.dataDir, key.file), '--on', 'sites'])).toMatchObject(
+    refused(1, 'leader'),
+  );
   expect((await deploy('--on', 'sites', '--dry-run')).stdout).toContain('would upload shop/');
   expect(existsSync(at('shop.json.signed'))).toBe(false);
 
@@ -62,7 +68,7 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   expect(await deploy()).toMatchObject(refused(1, '.env'));
   expect(read('shop.json.signed')).toBe(signed);
   await office.ask('set', 'app-shop', '', '--on', 'leader');
-  expect(await deploy('--accept', 'doubtful-source')).toMatchObject({ exitCode: 0 });
+  expect(await deploy('--accept', 'doubtful-source,untrusted-signer')).toMatchObject({ exitCode: 0 });
   expect(read('www/page')).toBe('good 2');
 
   const log = 'the log of the shop';
@@ -97,15 +103,19 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   // i[verify ctl.wait]
   release('good 5');
   const interrupt = new AbortController();
-  const stranger = ['--key', makeSigningKey(place.path, 'stranger').file, '--on', 'site', '--yes'];
-  const tried = await ctl(
-    [...words, ...stranger, '--accept', 'doubtful-source', '--try-on', 'site', '--timeout', '20'],
-    { terminal: true },
-  );
-  expect(tried.stdout).toMatch(/trial was aborted.*cause.*does not trust/s);
+  const stranger = [
+    ...wordsFor(office.dataDir, makeSigningKey(place.path, 'stranger').file),
+    '--on',
+    'site',
+    '--yes',
+    '--accept',
+    'doubtful-source,untrusted-signer',
+  ];
+  const tried = await ctl([...stranger, '--try-on', 'site', '--timeout', '20'], { terminal: true });
+  expect(tried.stdout, tried.stderr).toMatch(/trial was aborted.*cause.*does not trust/s);
   expect(tried.stdout).not.toMatch(/\| is signed|== diagnose/);
   release('good 6');
-  const { stdout, stderr } = await ctl([...words, ...stranger, '--accept', 'doubtful-source'], {
+  const { stdout, stderr } = await ctl(stranger, {
     terminal: true,
     signal: interrupt.signal,
     onStderr: (text) => /site: .*does not trust.*\n/.test(text) && interrupt.abort(),

@@ -20,7 +20,9 @@ function forgetful(ports: DeployPorts): DeployPorts {
         },
       },
     );
-  return { ...ports, transport: { ...transport, dial } };
+  const askIntroduction: typeof transport.askIntroduction = (_address, ...rest) =>
+    transport.askIntroduction('nowhere', ...rest);
+  return { ...ports, transport: { ...transport, dial, askIntroduction } };
 }
 
 // g[verify dial.ways-in]
