@@ -27,25 +27,21 @@ interface Queue {
 interface StopOptions {
   /** The child's name in the log. Default: its id. */
   readonly name?: string;
+  /** The child holds secrets in plain text. */
+  readonly holdsSecrets?: boolean;
   /** The children of the failed child end in another way. */
   readonly keepsOrphans?: boolean;
 }
 
-const secretHolders = /^(publisher|paramActuator|diagnoses|probes|(app|undo)\..*)$/;
 const detailCharactersMax = 1_000;
 const framesMax = 10;
 const frame = /^ {4}at .*(:\d+:\d+\)?|\((<anonymous>|native|index \d+)\))$/;
 
 // g[impl membership.supervision] g[impl membership.failure-logged]
 /** Stops the child `id`. If it has failed, logs its error, and stops the children that it has left running. */
-export function stopChild(
-  enqueue: Queue,
-  parent: AnyActorRef,
-  id: string,
-  { name = id, keepsOrphans = false }: StopOptions = {},
-): void {
-  logIfFailed(enqueue, parent, id, name);
-  if (!keepsOrphans)
+export function stopChild(enqueue: Queue, parent: AnyActorRef, id: string, options: StopOptions = {}): void {
+  logIfFailed(enqueue, parent, id, options);
+  if (!options.keepsOrphans)
     for (const orphan of orphansOf(parent, id)) enqueue.sendTo(orphan, { type: 'xstate.stop' });
   enqueue.stopChild(id);
 }
@@ -53,20 +49,25 @@ export function stopChild(
 /** Prevents a second log line: a node that gives up logs the failure at once, but stops the failed child only when it begins again. */
 const logged = new WeakSet<AnyActorRef>();
 
-export function logIfFailed(enqueue: Queue, parent: AnyActorRef, id: string, name = id): void {
+export function logIfFailed(
+  enqueue: Queue,
+  parent: AnyActorRef,
+  id: string,
+  { name = id, holdsSecrets }: StopOptions,
+): void {
   const child: AnyActorRef | undefined = parent.getSnapshot().children?.[id];
   if (child?.getSnapshot().status !== 'error' || logged.has(child)) return;
   logged.add(child);
-  enqueue({ type: 'logFailure', params: actorFailure(name, child.getSnapshot().error) });
+  enqueue({ type: 'logFailure', params: actorFailure(name, child.getSnapshot().error, holdsSecrets) });
 }
 
 /** The action `logFailure` of a machine that a program runs outside a node, where there is no log. */
 export function withoutLog(_args: unknown, _failure: ActorFailure): void {}
 
-export function actorFailure(actor: string, thrown: unknown): ActorFailure {
+export function actorFailure(actor: string, thrown: unknown, holdsSecrets = false): ActorFailure {
   // An object that is no error may not even convert to a string.
   const hasText = isError(thrown) || typeof thrown !== 'object';
-  const mayQuote = hasText && !secretHolders.test(actor);
+  const mayQuote = hasText && !holdsSecrets;
   return {
     actor,
     error: errorClass(thrown),

@@ -360,7 +360,7 @@ describe('the checks of the repository', () => {
   it('find a second file that provides', () => {
     const text = 'export const a = machine.provide({ actors });\n';
     expect(checkProvide(treeOf({ 'src/daemon/a.ts': text, 'actors/provide.ts': text }))).toEqual([
-      "src/daemon/a.ts:1 calls provide: only actors/provide.ts and the daemon's provide-*.ts may",
+      'src/daemon/a.ts:1 calls provide: only actors/provide.ts and files named provide-*.ts may',
     ]);
   });
 

@@ -3,7 +3,7 @@
  * restarts and clock changes. Written in batches: a batch is lost only when the process dies within it.
  */
 
-import type { GroveEvent } from '../../machines/grove-events.ts';
+import type { AnyOperatorEvent } from '../../machines/grove-events.ts';
 import type { Clock, EventDelivery, GroveStore, StoredEvent } from '../../src/ports/index.ts';
 import { formatTimestamp } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
@@ -26,7 +26,7 @@ const countDigits = 4;
 const countMax = 36 ** countDigits - 1;
 
 export interface EventLog {
-  append(event: GroveEvent): StoredEvent;
+  append(event: AnyOperatorEvent): StoredEvent;
   /** See `NodeControl.subscribe`. */
   subscribe(
     since: string | null,

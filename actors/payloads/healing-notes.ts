@@ -1,19 +1,6 @@
-/** Reads and clears the notes that a healing leaves in the store, and derives the store's problem codes for reports. */
-import type { GroveFloor, GroveStore, Healing } from '../../src/ports/index.ts';
+/** Reads the notes that a healing leaves in the store, and derives the store's problem codes for reports. */
+import type { GroveFloor, GroveStore } from '../../src/ports/index.ts';
 import type { StoreCondition } from '../../src/ports/store-care.ts';
-
-/** The member has its version again. A signed app that this version does not assign will not come back. */
-export function endRejoin(store: GroveStore): void {
-  const isAwaited = ({ name, isSigned }: { name: string; isSigned: boolean }) =>
-    !isSigned || store.apps.assignments.of(name) !== null;
-  const { lostApps, unconfirmedApps } = store.notes();
-  store.keepNotes({
-    wayBack: null,
-    unconfirmedApps:
-      unconfirmedApps?.filter(({ name, isSigned }) => isSigned && store.apps.app(name) === null) ?? null,
-    lostApps: lostApps?.filter(isAwaited) ?? null,
-  });
-}
 
 /** For a healed member that leaves before it has found its grove. */
 export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
@@ -26,16 +13,6 @@ export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
     seqMax,
     ...(line !== undefined && { line }),
   };
-}
-
-// g[impl healing.told]
-/** The last healing, without the lost values that were set again. */
-export function openHealing(store: GroveStore): Healing | null {
-  const { apps } = store;
-  const { healing = null } = store.notes();
-  const isBack = ({ app, param }: Healing['lost'][number]) =>
-    apps.values(app).some(({ name, value }) => name === param && value !== null);
-  return healing && { ...healing, lost: healing.lost.filter((part) => !isBack(part)) };
 }
 
 // g[impl healing.unwritable] g[impl healing.unrecorded]

@@ -1,7 +1,7 @@
 /** Creates the ports for apps: commands, files, signals and the key of the secrets. */
 
 import { resolve } from 'node:path';
-import type { DeployPorts } from '../deploy/actors/resources.ts';
+import type { DeployPorts } from '../deploy/actors/deploy-ports.ts';
 import { createAppActions, createHookRunner, KeptFiles, openAppChanges } from '../deploy/apps/index.ts';
 import { systemCopiesAt, systemFilesAt, untrustedPath } from '../deploy/helper/index.ts';
 import type { FileSeals } from '../deploy/ports.ts';

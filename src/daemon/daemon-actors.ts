@@ -1,16 +1,17 @@
 /** The table of the daemon's own actors. The supervisor starts each, and replaces one that throws. */
 import type { AnyActorRef } from 'xstate';
 import {
+  type Child,
+  type Children,
   callbackActor,
-  type DaemonActors,
   type GroveSystem,
   revokedListed,
   supervise,
   whenStoreFails,
 } from '../../actors/index.ts';
-import { failingDaemonActors } from '../../machines/index.ts';
-import type { ChildName } from '../../machines/supervisor/supervisor-context.ts';
+import { failingChildren } from '../../machines/index.ts';
 import type { DeployNodeStore } from '../deploy/store/index.ts';
+import type { DeploySystem } from '../deploy/system.ts';
 import type { NodeControl, Problem } from '../operator/index.ts';
 import type { Clock, Signer } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
@@ -35,7 +36,7 @@ interface ActorOptions extends NotifyOptions {
 
 interface ActorParts {
   readonly dataDir: string;
-  readonly system: GroveSystem;
+  readonly system: DeploySystem;
   readonly control: NodeControl;
   readonly store: DeployNodeStore;
   readonly endpoint: Endpoint;
@@ -46,21 +47,16 @@ interface ActorParts {
   readonly warn: WarnProgram;
 }
 
-interface ActorRow {
-  /** False: this node does not run the actor. */
-  readonly logic: DaemonActors[string];
+interface ActorRow extends Child {
   /** What the actor has found. `actor` is undefined while it does not run. */
   problems(actor: AnyActorRef | undefined): readonly Problem[];
 }
-
-/** The daemon's actors by name. The type forbids the names of the supervisor's own children. */
-type ActorRows = { readonly [name: string]: ActorRow } & { readonly [Name in ChildName]?: never };
 
 // i[impl daemon.actors]
 export function daemonActors(
   { join, joinRefused, helper, notify, notifyAfter }: ActorOptions,
   parts: ActorParts,
-): ActorRows {
+): Children<ActorRow> {
   const { system, control, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
   const refused = typeof joinRefused === 'function' ? apart(joinRefused) : undefined;
   const isHealed = () => store.notes().wayBack != null;
@@ -115,20 +111,15 @@ export function watchActor(watch: { look(): boolean }, timers: Clock, changed: (
 }
 
 /** Starts the actors. `problems` has what they have found, and names an actor that keeps failing. */
-export function runDaemonActors({ supervisor, reporter }: GroveSystem, rows: ActorRows) {
+export function runDaemonActors({ supervisor, reporter }: GroveSystem, rows: Children<ActorRow>) {
   const entries = Object.entries<ActorRow>(rows);
   const problems = (): readonly Problem[] => [
     ...entries.flatMap(([name, row]) => row.problems(supervisor.system.get(name))),
-    ...failingDaemonActors(supervisor.getSnapshot().context).map((actor) =>
-      problemOf('actor-failing', actor),
-    ),
+    ...failingChildren(supervisor.getSnapshot().context).map((actor) => problemOf('actor-failing', actor)),
   ];
   // i[impl daemon.actors-reported]
   reporter.daemonProblems = () =>
     whenStoreFails(problems, () => []).flatMap(({ code }) => (problemEntry(code)?.ofMembers ? [code] : []));
-  const { close } = supervise(
-    supervisor,
-    Object.fromEntries(entries.map(([name, row]) => [name, row.logic])),
-  );
+  const { close } = supervise(supervisor, rows);
   return { problems, close };
 }

@@ -48,9 +48,9 @@ export function definitionsActor({
 
     // The apps of a healed member wait until it has its version again.
     let isDue = true;
-    const look = ({ context: { appsWait = false } }: ReturnType<typeof supervisor.getSnapshot>) => {
-      const begins = isDue && !appsWait;
-      isDue = appsWait;
+    const look = ({ context: { awaitsCatchUp } }: ReturnType<typeof supervisor.getSnapshot>) => {
+      const begins = isDue && !awaitsCatchUp;
+      isDue = awaitsCatchUp;
       if (begins) apply();
     };
     const subscriptions = [

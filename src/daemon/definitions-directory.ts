@@ -6,7 +6,7 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join, parse } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import type { RefusedFile } from '../../actors/index.ts';
+import type { RefusedFile } from '../deploy/apps/actors/live-apps.ts';
 import { anchorTemplates, parseDefinitionFile } from '../deploy/apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax } from '../deploy/apps/rules/index.ts';
 import { type InstalledApps, isSetAside } from '../deploy/helper/index.ts';

@@ -1,5 +1,6 @@
 /** Writes the node's events to its log, each at the level that it deserves. Events never contain values of params. */
 import type { GroveEvent } from '../../machines/grove-events.ts';
+import type { DeployEvent } from '../deploy/machine/deploy-events.ts';
 import type { NodeControl } from '../operator/index.ts';
 import { shortFingerprint } from '../protocol/index.ts';
 import type { NodeLog } from './log.ts';
@@ -10,7 +11,7 @@ export function logEvents(control: Pick<NodeControl, 'subscribe'>, log: NodeLog,
     if (delivery.kind !== 'event') return true;
     const { type, data, actor } = delivery.event;
     const fields = actor === undefined ? data : Object.assign({}, data, { actor: actor.display });
-    const trouble = troubleOf(Object.assign({ type }, data) as GroveEvent);
+    const trouble = troubleOf(Object.assign({ type }, data) as GroveEvent | DeployEvent);
     if (trouble === null) log.info(fields, type);
     else log[trouble.level](Object.assign({ summary: trouble.summary }, fields), type);
     return true;
@@ -28,7 +29,7 @@ const error = (summary: string): Trouble => ({ level: 'error', summary });
 
 // i[impl daemon.log-levels]
 /** Null for routine events. */
-function troubleOf(event: GroveEvent): Trouble | null {
+function troubleOf(event: GroveEvent | DeployEvent): Trouble | null {
   switch (event.type) {
     case 'OperationFinished': {
       const { app, kind, outcome, detail } = event;

@@ -25,7 +25,6 @@ import type { MemberStanding, PeerStatus, RolloutSentence, SharedFailure } from 
 import type { RouteView, TreeView } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
-export type { EventType } from '../../machines/event-types.ts';
 export type { TrialStatus } from '../deploy/trials/methods/results.ts';
 export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
 export type {
@@ -35,6 +34,7 @@ export type {
   RolloutSentence,
   SharedFailure,
 } from '../operator/served-node.ts';
+export type { EventType } from './event-types.ts';
 export type { HistoryChange, Json, RequestActor };
 
 export const contractVersion = 1;

@@ -1,8 +1,8 @@
-/** Whole nodes, everything real but the network and the clock: `createGroveSystem` on SQLite, stepped by hand. */
+/** Whole nodes, everything real but the network and the clock: `createDeploySystem` on SQLite, stepped by hand. */
 
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
-import { createGroveSystem, type GroveSystemOptions, type SettledRequest } from '../../actors/index.ts';
+import type { SettledRequest } from '../../actors/index.ts';
 import type { ActorFailure } from '../../machines/index.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
 import { findProblems } from '../../src/daemon/problems/problems.ts';
@@ -11,7 +11,8 @@ import { brotli } from '../../src/deploy/files/brotli.ts';
 import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
-import type { DeploySystem } from '../../src/deploy/system.ts';
+import type { DeploySystem, DeploySystemOptions } from '../../src/deploy/system.ts';
+import { createDeploySystem } from '../../src/deploy/system.ts';
 import type { Rollout } from '../../src/operator/index.ts';
 import type {
   Clock,
@@ -72,7 +73,7 @@ export interface NodeOptions {
   /** Default: within the call, since nothing here may depend on other threads. */
   readonly flushFile?: FlushFile;
   readonly announceFirstBytes?: number;
-  readonly supervisor?: GroveSystemOptions['supervisor'];
+  readonly supervisor?: DeploySystemOptions['supervisor'];
   readonly strictTimestampWindow?: boolean;
   /** Changes the store as the node sees it. */
   readonly wrapStore?: (store: GroveStore) => GroveStore;
@@ -83,10 +84,10 @@ export interface NodeOptions {
   readonly verifier?: DefinitionVerifier;
   /** Without it the node carries no files. */
   readonly blocks?: BlockStore;
-  readonly files?: GroveSystemOptions['files'];
-  readonly inspect?: GroveSystemOptions['inspect'];
+  readonly files?: DeploySystemOptions['files'];
+  readonly inspect?: DeploySystemOptions['inspect'];
   readonly metered?: boolean;
-  readonly host?: Partial<GroveSystemOptions['ports']['host']>;
+  readonly host?: Partial<DeploySystemOptions['ports']['host']>;
   /** Before anything runs. */
   readonly prepare?: (hooks: SimulatedHooks) => void;
 }
@@ -199,7 +200,7 @@ export class TestNode {
     this.transport = grove.network.attach(signer.fingerprint, addressOf(number));
     this.hooks = new SimulatedHooks(grove.manual);
     options.prepare?.(this.hooks);
-    this.system = createGroveSystem({
+    this.system = createDeploySystem({
       ports: {
         clock: this.clock,
         random: randomOf(grove, number),
@@ -436,7 +437,7 @@ function randomOf(grove: TestGrove, number: number): Random {
 }
 
 /** Refuses every signed app. */
-function noVerifier(clock: NodeClock): GroveSystemOptions['ports']['verifier'] {
+function noVerifier(clock: NodeClock): DeploySystemOptions['ports']['verifier'] {
   const reason = { code: 'app-no-signers', message: 'cannot run: this node verifies no signatures' } as const;
   return {
     offer: (_offer, done) => {

@@ -78,7 +78,7 @@ it('the leader shows an edit and a deletion for seven days, and no file that was
 
   const later = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 7 * 24 * 3_600_000);
   onTestFinished(() => later.mockRestore());
-  expect(booted.system.reporter.repairs()).toEqual([]);
+  expect(booted.system.ownSite().repairs).toEqual([]);
 });
 
 const gibibyte = 2 ** 30;

@@ -1,6 +1,8 @@
 /** What the log learns of an actor's error. */
 import { expect, it } from 'vitest';
 import { actorFailure } from '../../machines/index.ts';
+import { holdsSecrets } from '../../machines/supervisor/supervisor-children.ts';
+import { following } from './supervisor/supervisor-cases.ts';
 
 const secret = 'hunter2';
 const likeFrames = `cannot read\n    at ${secret} (/etc/${secret}:1:2)\n${secret}`;
@@ -20,7 +22,7 @@ it.each([
 ])(
   'keeps the class and the frames of the publisher’s error, without a secret in %s',
   (_where, thrown, error) => {
-    const failure = actorFailure('publisher', thrown);
+    const failure = actorFailure('publisher', thrown, true);
     expect(failure).toMatchObject({ error, stack: { 0: expect.stringContaining('failed-child.test.ts') } });
     expect(JSON.stringify(failure)).not.toContain(secret);
   },
@@ -30,13 +32,16 @@ it('keeps no stack frames if the message was changed after the stack was taken',
   const thrown = new Error(likeFrames);
   expect(thrown.stack).toContain(secret);
   thrown.message = 'replaced';
-  expect(actorFailure('publisher', thrown)).toEqual({ actor: 'publisher', error: 'Error', stack: [] });
+  expect(actorFailure('publisher', thrown, true)).toEqual({ actor: 'publisher', error: 'Error', stack: [] });
 });
 
-it.each(['paramActuator', 'app.web', 'app.web.health', 'undo.web', 'diagnoses', 'probes'])(
-  'keeps only the type of a string that %s has thrown',
-  (actor) => expect(actorFailure(actor, secret)).toEqual({ actor, error: 'string', stack: [] }),
-);
+it('keeps only the type of a string that a holder of secrets has thrown', () => {
+  expect(actorFailure('app.web', secret, true)).toEqual({ actor: 'app.web', error: 'string', stack: [] });
+});
+
+it.each(['publisher', 'paramActuator', 'diagnoses', 'probes'])('knows that %s holds secrets', (name) => {
+  expect(holdsSecrets(following.context, name)).toBe(true);
+});
 
 it('describes a thrown object that has no text', () => {
   expect(actorFailure('tree', Object.create(null))).toEqual({ actor: 'tree', error: 'object', stack: [] });

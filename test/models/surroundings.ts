@@ -28,7 +28,7 @@ export interface Surroundings {
 export const nobody: Surroundings = { planned: [], children: [], gone: [], unanswered: [] };
 
 /** Actions with parameters that no event answers. */
-const silentActions = ['forwardPayload', 'keepPause', 'logFailure', 'spawnDaemonActor', 'warnOfToken'];
+const silentActions = ['forwardPayload', 'keepPause', 'logFailure', 'spawnExtra', 'warnOfToken'];
 
 type Params = { readonly [name: string]: unknown };
 

@@ -1,6 +1,6 @@
 /** The check `members-find-back` notices nodes that give up their ways in. `scenarios.test.ts` plays the same faults without a mistake. */
 import { expect, it } from 'vitest';
-import type { DeployPorts } from '../../src/deploy/actors/resources.ts';
+import type { DeployPorts } from '../../src/deploy/actors/deploy-ports.ts';
 import { lostHubs } from '../../src/simulation/scenarios/lost-hubs.ts';
 import { playScenario } from '../../src/simulation/scenarios/play-scenario.ts';
 import { withLinks } from './planted-links.ts';

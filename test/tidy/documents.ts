@@ -41,7 +41,10 @@ export function checkMachineEvents(tree: Tree): readonly Finding[] {
 
 /** docs/reference/events.md lists every event an operator can see. */
 export function checkOperatorEvents(tree: Tree): readonly Finding[] {
-  const declared = listedValues(tree, operatorEvents, 'groveEventTypes');
+  const declared = [
+    ...listedValues(tree, operatorEvents, 'groveEventTypes'),
+    ...listedValues(tree, 'src/deploy/machine/deploy-events.ts', 'deployEventTypes'),
+  ];
   return compare(tree, {
     document: 'docs/reference/events.md',
     heading: /event/i,

@@ -8,6 +8,8 @@ const undocumented = new Set(['scheduler', 'mailbox', 'actionExecutor']);
 const publicNames = new Set(['_transitions']);
 
 const nodeFactory = 'actors/system.ts';
+/** Makes children for an actor that is no statechart, and so cannot spawn them. */
+const childFactory = 'src/deploy/apps/actors/undo-unconfirmed.ts';
 
 export function checkXState(tree: Tree): readonly Finding[] {
   return codeFiles(tree)
@@ -18,7 +20,11 @@ export function checkXState(tree: Tree): readonly Finding[] {
         const place = () => `${path}:${lineAt(text, node.start)}`;
         const field = fieldOf(node, parent);
         if (field !== null && isPrivate(field)) findings.push(`${place()} uses the private field ${field}`);
-        if (node.type === 'CallExpression' && nameOf(node.callee) === 'createActor' && path !== nodeFactory)
+        if (
+          node.type === 'CallExpression' &&
+          nameOf(node.callee) === 'createActor' &&
+          ![nodeFactory, childFactory].includes(path)
+        )
           findings.push(`${place()} calls createActor: only ${nodeFactory} may`);
       });
       return findings;

@@ -1,9 +1,9 @@
 /** Holds back the first values of a program that has crashed in a trial. */
 import { whenStoreFails } from '../../../actors/index.ts';
-import { trialName } from '../../../machines/index.ts';
 import { setbacksMax, watchedWave } from '../../deploy/rules.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { DeploySystem } from '../../deploy/system.ts';
+import { trialName } from '../../deploy/trials/actors/trial-state.ts';
 import type { StartHold } from '../library/start-wait.ts';
 
 export function holdAfterCrash(system: DeploySystem, store: DeployNodeStore): StartHold {

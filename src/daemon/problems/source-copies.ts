@@ -1,6 +1,7 @@
 /** The sources that this node should hold for others and lacks, and those of which only the leader has a copy. */
-import { fetchTroubleOf } from '../../../actors/index.ts';
+
 import { assignedDefinition } from '../../deploy/apps/index.ts';
+import { fetchTroubleOf } from '../../deploy/files/actors/fetch-progress.ts';
 import { currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Advice, Problem } from '../../operator/index.ts';
 import type { ControlSources } from '../../operator/node-view.ts';

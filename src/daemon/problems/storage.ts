@@ -1,5 +1,5 @@
 /** What a disk has done to this node or to a member, and the leader's dismissal of a member's loss. */
-import { openHealing } from '../../../actors/index.ts';
+import { openHealing } from '../../deploy/apps/actors/healed-apps.ts';
 import { currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Problem, ResultOf } from '../../operator/index.ts';
 import type { ControlSources } from '../../operator/node-view.ts';

@@ -3,7 +3,7 @@
  * shop's process there runs what the leader has published, and would do so again after a power cut. Once the faults are over, a shop
  * that has ever been up to date serves, if only with its last good state.
  */
-import { verdictsOf } from '../../../actors/index.ts';
+import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
 import { paramOfApp } from '../../protocol/index.ts';
 import type { ModelledMachine, ShopProcess } from '../world/modelled-machine.ts';
 import { shopApp, shopVariantOf } from '../world/shop-app.ts';

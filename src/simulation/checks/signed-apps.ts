@@ -1,5 +1,5 @@
 /** The checks of signed apps. They look at the commands that ran and the files that were written, not at what a node believes. */
-import { verdictsOf } from '../../../actors/index.ts';
+import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import {

@@ -1,6 +1,7 @@
 /** The broadcast tree as an actor: its timers and its messages to links. */
 import { describe, expect, it } from 'vitest';
 import { type AnyEventObject, createActor, fromCallback, setup } from 'xstate';
+import { noExtension } from '../../../actors/extension.ts';
 import { treeActor } from '../../../actors/gossip/tree-actor.ts';
 import type { NodeResources } from '../../../actors/node-resources.ts';
 import { bindResources } from '../../../actors/per-node.ts';
@@ -62,7 +63,7 @@ function startTree() {
   bindResources(actor.system, {
     links: { get: (id: string) => links.get(id) ?? null },
     ports: { clock },
-    windows: { absence: { noteGreeting: () => {} } },
+    extension: noExtension,
   } as unknown as NodeResources);
   actor.start();
   const send = (...events: readonly (SupervisorToTree | TreeEvent)[]) => {

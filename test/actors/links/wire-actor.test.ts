@@ -2,6 +2,7 @@
 
 import { describe, expect, it, vi } from 'vitest';
 import { type AnyEventObject, createActor, sendTo, setup } from 'xstate';
+import { noExtension } from '../../../actors/extension.ts';
 import type { GroveCounters } from '../../../actors/grove-ports.ts';
 import { WiredEnrolmentLines } from '../../../actors/links/enrolment-lines.ts';
 import { createLinkTable } from '../../../actors/links/link-table.ts';
@@ -41,7 +42,7 @@ function emptyParts() {
   const clock = { now: () => noon, setTimeout, clearTimeout, monotonicMs: () => 0 };
   return {
     links: createLinkTable(),
-    fileLinks: { add: () => {}, remove: () => {} },
+    extension: noExtension,
     enrolments: new WiredEnrolmentLines(() => null),
     ports: { clock, signer },
   };

@@ -543,7 +543,7 @@ it('an older database that an operator put there, or a restore, is used as it is
     const replaced = await again(site);
     expect(replaced.system.supervisor.getSnapshot().context).toMatchObject({
       input: { healed: null, standing: { version: { seq } } },
-      appsWait: false,
+      awaitsCatchUp: false,
     });
     await replaced.close();
   }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { oncePerNode } from '../../../actors/per-node.ts';
 import { startNode } from '../../../src/daemon/node.ts';
+import { deploying } from '../../../src/deploy/actors/resources.ts';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
 import { type Answer, createHelperClient } from '../../../src/deploy/helper/index.ts';
 import { ctl } from '../../cli/ctl.ts';
@@ -678,7 +679,8 @@ describe('one version', () => {
 
   it('stops naming a moved file as left by its earlier owner when the new one has deleted it', async () => {
     const { publish, assign, node } = await startWithTwoApps();
-    const left = () => oncePerNode(({ files }) => files)(node.system.supervisor.system).leftFiles();
+    const left = () =>
+      oncePerNode(deploying(({ files }) => files))(node.system.supervisor.system).leftFiles();
     await publish(app('web', []), app('shop', ['left']));
     const slow = app('shop', [], { prepare: shell('until [ -e go ]; do sleep 0.05; done') });
     await assign(app('web', ['other']), { 'app-shop': { kind: 'app', value: slow } });

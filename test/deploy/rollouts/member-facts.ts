@@ -2,12 +2,12 @@
 import type {
   MemberEvidence,
   MemberState,
-  PublishedVersion,
   Said,
 } from '../../../src/deploy/rollouts/rules/member-standing.ts';
 import { judgeMember } from '../../../src/deploy/rollouts/rules/member-standing.ts';
 import type { HeardReport } from '../../../src/protocol/reports/member-losses.ts';
 import { lossesOf } from '../../../src/protocol/reports/member-losses.ts';
+import type { PublishedVersion } from '../../../src/protocol/reports/published-version.ts';
 
 export interface MemberFacts {
   readonly report: Omit<Said, 'hash'> | null;

@@ -16,7 +16,7 @@ import { ByFingerprint } from '../../../src/protocol/index.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { operator, own, pinOf, second, standingOf, third } from '../grove-fixtures.ts';
 import { begin, type Row, walk } from '../transition-rows.ts';
-import { pair } from './with-links.ts';
+import { idleChildren, pair } from './with-links.ts';
 
 export const at = '2026-05-07T12:00:00Z';
 export const address = '10.0.0.2:7891';
@@ -37,6 +37,7 @@ export function inputOf(change: Partial<SupervisorInput> = {}): SupervisorInput 
     seed: 'seed',
     at,
     strictTimestampWindow: false,
+    children: idleChildren(),
     ...change,
   };
 }

@@ -5,7 +5,7 @@ import { ByFingerprint, type RejoinRoute } from '../../../src/protocol/index.ts'
 import { second } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import { address, at, failed, following, held } from './supervisor-cases.ts';
-import { pair } from './with-links.ts';
+import { appRequest, pair } from './with-links.ts';
 
 const reopened: StoreReopened = {
   type: 'store.reopened',
@@ -39,7 +39,7 @@ it.each([
 ])('the apps %s', (_when, opened, doRun) => {
   const { rows, snapshot } = step(pair, healing, { ...reopened, ...opened });
   expect(rows.some((row) => 'spawn' in row && row.spawn === 'paramActuator')).toBe(doRun);
-  const asked = step(pair, snapshot, { type: 'app.request', requestId: 'r', app: 'web', what: 'set' });
+  const asked = step(pair, snapshot, appRequest('r'));
   expect(asked.rows.some((row) => 'to' in row && row.to === 'paramActuator')).toBe(doRun);
 });
 

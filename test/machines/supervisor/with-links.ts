@@ -10,13 +10,17 @@ import {
   type AnyStateMachine,
   createEmptyActor,
   type ExecutableActionObject,
+  fromCallback,
   type ParameterizedObject,
   type SnapshotFrom,
   type StateMachine,
 } from 'xstate';
+import { childActions, openTable } from '../../../actors/children.ts';
+import type { ChildRequest } from '../../../machines/child-events.ts';
 import { type LinksEvent, linksMachine } from '../../../machines/links/links-machine.ts';
 import type { SupervisorEvent } from '../../../machines/supervisor/supervisor-context.ts';
 import { supervisorMachine } from '../../../machines/supervisor/supervisor-machine.ts';
+import { deployChildren } from '../../../src/deploy/extension.ts';
 
 export type Pair = WithEvents<typeof supervisorMachine, SupervisorEvent | LinksEvent>;
 
@@ -78,7 +82,21 @@ export function withLinks(supervisor: AnyStateMachine, links: AnyStateMachine): 
   } as unknown as Pair;
 }
 
-export const pair = withLinks(supervisorMachine, linksMachine);
+export const pair = withLinks(supervisorMachine.provide({ actions: childActions }), linksMachine);
+
+/** For the supervisor's input: the children of deploying, with logic that does nothing. */
+export function idleChildren() {
+  const logic = fromCallback(() => undefined);
+  return openTable(
+    Object.fromEntries(Object.entries(deployChildren).map(([name, row]) => [name, { ...row, logic }])),
+  );
+}
+
+export function appRequest(requestId: string): ChildRequest {
+  const event = { type: 'app.request', requestId, app: 'web', what: 'set' };
+  const words = { waits: 'the apps wait', lost: 'the apps failed inside the node' };
+  return { type: 'child.request', requestId, child: 'paramActuator', event, words };
+}
 
 /** The snapshot of the links actor. The rest of a pair's snapshot is that of the supervisor. */
 export function linksIn(snapshot: SnapshotFrom<Pair>): SnapshotFrom<typeof linksMachine> {

@@ -1,12 +1,13 @@
 /** The worker of one app in each possible state at start, with everything that operators, the grove and its commands can do. */
 import { assign, type EventFrom, enqueueActions } from 'xstate';
-import { actorOfNode, actuatorName } from '../../../machines/actor-of-node.ts';
+import { actorOfNode } from '../../../machines/actor-of-node.ts';
 import type {
   AppAskKind,
   AppOperation,
   AppSeed,
   TimedPhase,
 } from '../../../src/deploy/apps/machine/app-events.ts';
+import { actuatorName } from '../../../src/deploy/apps/machine/app-events.ts';
 import { workerMachine } from '../../../src/deploy/apps/machine/worker-machine.ts';
 import {
   deferWork,

@@ -209,7 +209,7 @@ class History {
         return null;
       },
     );
-    supervise(system.supervisor, { notifier });
+    supervise(system.supervisor, { notifier: { logic: notifier } });
     return node;
   }
 

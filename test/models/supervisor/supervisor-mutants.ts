@@ -1,11 +1,11 @@
 /** Supervisors with one planted mistake each, and the oracle's complaint about it. */
 
-import { fromCallback } from 'xstate';
+import { enqueueActions, fromCallback } from 'xstate';
+import { childActions } from '../../../actors/children.ts';
 import { linksMachine, supervisorMachine } from '../../../machines/index.ts';
 import { noteGreeted, welcomePeer } from '../../../machines/links/link-steps.ts';
 import { on } from '../../../machines/links/links-machine.ts';
 import { chain } from '../../../machines/step.ts';
-import { sideActors } from '../../../src/protocol/index.ts';
 import { withLinks } from '../../machines/supervisor/with-links.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model } from '../model.ts';
@@ -13,10 +13,17 @@ import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts
 
 /** Replaces real child actors, which the model does not run. */
 const silent = fromCallback(() => undefined);
-const machines = ['applier', 'tree', 'dialLoop', 'join', 'publisher', 'peer', 'paramActuator'];
-const others = ['reports', 'replaced', ...sideActors, 'files', 'endpoint', 'bookkeeper', 'departGrove'];
+const machines = ['applier', 'tree', 'dialLoop', 'join', 'publisher', 'peer'];
+const others = ['reports', 'replaced', 'enrolments', 'endpoint', 'bookkeeper', 'departGrove'];
 const actors = Object.fromEntries([...machines, ...others].map((name) => [name, silent])) as never;
-const supervisor = supervisorMachine.provide({ actors });
+/** The daemon's actor has no row, and its oracle counts its starts. */
+const spawnChild = enqueueActions(({ enqueue }, params: { readonly name: string }) =>
+  enqueue({ type: params.name === 'extra' ? 'spawnExtra' : 'spawnRow', params }),
+) as never;
+const supervisor = supervisorMachine.provide({
+  actors,
+  actions: { ...childActions, spawnChild, ...{ spawnRow: childActions.spawnChild } },
+});
 const links = linksMachine.provide({ actors });
 /** The supervisor and the links actor, with children that do nothing. */
 export const machine = withLinks(supervisor, links);

@@ -7,8 +7,8 @@ import type { DaemonActor, Step, SupervisorMemory } from './supervisor-memory.ts
 export function judgeDaemonActor(next: SupervisorMemory, { event, rows, after }: Step): DaemonActor | null {
   const actor = actorAfter(next.daemonActor, event);
   const isStill = ['failed', 'healing', 'stopped'].includes(next.life);
-  const spawns = rows.filter((row) => 'act' in row && row.act === 'spawnDaemonActor').length;
-  const begins = ['daemon-actors.set', 'replacement.due', 'store.reopened'].includes(event.type);
+  const spawns = rows.filter((row) => 'act' in row && row.act === 'spawnExtra').length;
+  const begins = ['children.set', 'replacement.due', 'store.reopened'].includes(event.type);
   demand(
     spawns === (begins && actor !== null && !isStill ? 1 : 0),
     'the daemon’s actor starts when it is due',
@@ -32,7 +32,7 @@ export function judgeDaemonActor(next: SupervisorMemory, { event, rows, after }:
 
 function actorAfter(actor: DaemonActor | null, event: Step['event']): DaemonActor | null {
   const fresh = { failures: 0, isPaused: false };
-  if (event.type === 'daemon-actors.set') return event.names.length === 0 ? null : fresh;
+  if (event.type === 'children.set') return event.children.extra === null ? null : fresh;
   if (actor === null) return null;
   if (event.type === 'xstate.error.actor.extra') return { failures: actor.failures + 1, isPaused: true };
   if (event.type === 'replacement.due') return { ...actor, isPaused: false };

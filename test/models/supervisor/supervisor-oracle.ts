@@ -273,7 +273,7 @@ export function isSuspected({ life, reporters, standing }: SupervisorMemory): bo
 /** Each request gets one answer: when its work ends, or at once when it is refused. */
 function judgeAnswers({ open, life }: SupervisorMemory, { event, rows }: Step): readonly string[] {
   const asked =
-    ['found', 'publish', 'join', 'addresses.learn', 'leave', 'jump.accept', 'app.request'].includes(
+    ['found', 'publish', 'join', 'addresses.learn', 'leave', 'jump.accept', 'child.request'].includes(
       event.type,
     ) && 'requestId' in event
       ? event.requestId
@@ -291,7 +291,7 @@ function judgeAnswers({ open, life }: SupervisorMemory, { event, rows }: Step): 
       join: ['outside'],
       publish: ['leading'],
       leave: ['following', 'leading', 'revoked'],
-      'app.request': working,
+      'child.request': working,
       // One at a time.
       'jump.accept': open.includes('jump') ? [] : ['following', 'leading'],
     };

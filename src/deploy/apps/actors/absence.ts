@@ -10,7 +10,7 @@ import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { FirstGreeting } from '../../../ports/grove-notes.ts';
 import type { GroveStore } from '../../../ports/index.ts';
 import { parseTimestamp, payloadView } from '../../../protocol/index.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow } from '../../ports.ts';
 
 /** The clocks of the leader and a member may differ by this much on an ordinary day. */

@@ -8,7 +8,7 @@
  */
 
 import { holdsField } from '../../../protocol/index.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { type FetchTrouble, fetchTroubleOf } from '../../files/actors/fetch-progress.ts';
 import type { NodeSources } from '../../files/actors/node-sources.ts';
 import type { SourceTarget } from '../../files/actors/placing.ts';

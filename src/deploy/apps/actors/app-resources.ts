@@ -1,22 +1,22 @@
 /** What the actors of a node's apps share. Values and the output of commands stay here, because events are visible on the page. */
 
-import type { AnyActorLogic, AnyActorRef } from 'xstate';
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { LinkTable } from '../../../../actors/links/link-table.ts';
 import type { RequestActor } from '../../../protocol/types.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
-import { NodeSources } from '../../files/actors/node-sources.ts';
+import type { DiagnosisOutcome } from '../../../protocol/wire/diagnosis.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
+import type { NodeSources } from '../../files/actors/node-sources.ts';
 import type { ChangeOutcome } from '../../ports.ts';
 import { Bystanders } from '../../trials/actors/bystanders.ts';
 import { HealthWatch } from '../../trials/actors/health-watch.ts';
 import { AppWindows } from '../../windows/actors/app-windows.ts';
-import type { AppSeed } from '../machine/app-events.ts';
 import type { AppAsk, AppFailure } from '../rules/index.ts';
 import { AppFetches } from './app-fetches.ts';
 import { ChangePace } from './change-pace.ts';
 import { FileWatch } from './file-watch.ts';
 import { HealthRecords } from './health-records.ts';
 import { LinkProbes } from './link-probes.ts';
+import type { RefusedFile } from './live-apps.ts';
 import { ServiceLogs } from './service-logs.ts';
 
 export interface KeptAsk {
@@ -59,21 +59,13 @@ export interface OperationOutcome
 /** The outcomes of operations by operation id, until they are stored. */
 type OperationOutcomes = Map<number, OperationOutcome>;
 
-/** The actors that are replaced when an app is undone from the node's record instead of its database. */
-export type UndoActors = {
-  readonly [Name in
-    | 'changeApp'
-    | 'runOperation'
-    | 'recordOperation'
-    | 'recordVerdict'
-    | 'checker']: AnyActorLogic;
-};
-/** Makes a child of `parent` from the charts of an app and these actors. */
-export type CreateUndo = (parent: AnyActorRef, actors: UndoActors, seed: AppSeed) => AnyActorRef;
-
 export interface AppResources {
   readonly asks: AppAsks;
   readonly outcomes: OperationOutcomes;
+  /** By id: the callbacks of operators who wait for a diagnosis. */
+  readonly diagnoses: Map<string, (outcome: DiagnosisOutcome) => void>;
+  /** The definition files that were not applied; null until they are read after the start. */
+  readonly refused: { files: readonly RefusedFile[] | null };
   readonly bystanders: Bystanders;
   readonly fetches: AppFetches;
   readonly files: FileWatch;
@@ -89,7 +81,7 @@ export function createAppResources(
   ports: DeployPorts,
   log: GroveLog,
   links: LinkTable,
-  sources = new NodeSources(ports, {}),
+  sources: NodeSources,
 ): AppResources {
   const pace = new ChangePace(ports);
   const healthRecords = new HealthRecords();
@@ -100,6 +92,8 @@ export function createAppResources(
     fetches,
     asks: new Map(),
     outcomes: new Map(),
+    diagnoses: new Map(),
+    refused: { files: [] },
     bystanders: new Bystanders({ ports, log, healthRecords }),
     files: new FileWatch({ ports, log, fetches }),
     health: new HealthWatch({ ports, log, healthRecords }),

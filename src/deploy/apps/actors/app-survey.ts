@@ -5,7 +5,7 @@
 
 import { hideSecrets } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, Comparison } from '../../ports.ts';
 import {
   type AppDefinition,

@@ -6,7 +6,6 @@
  * takes it only if the digests agree. Other nodes forward the report as it is, because they parse no unverified definition.
  */
 
-import type { Needs } from '../../../../actors/node-resources.ts';
 import {
   appOfParam,
   assignedApps,
@@ -17,6 +16,7 @@ import {
   withChunks,
 } from '../../../protocol/index.ts';
 import type { Report } from '../../../protocol/types.ts';
+import type { Needs } from '../../actors/resources.ts';
 import { declaredParams } from '../rules/index.ts';
 
 /** Sites with the same apps send the same digest, so a fleet needs few entries. */

@@ -17,7 +17,7 @@ import {
   utf8Length,
   withFailedRun,
 } from '../../../protocol/index.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../ports.ts';
 import { type AppValues, appValueProblem, hiddenTail } from '../rules/index.ts';
 import { failedOutputs } from './app-list.ts';

@@ -7,11 +7,10 @@
  */
 
 import { callbackActor } from '../../../../actors/inbox.ts';
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { noticesOf } from '../../../../actors/notice-board.ts';
 import type { Timer } from '../../../../actors/timers.ts';
 import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
-import type { DiagnosisAsked, DiagnosisHeard } from '../../../../machines/peer/peer-events.ts';
+import type { DiagnosisHeard } from '../../../../machines/peer/peer-events.ts';
 import {
   type DiagnosisMessage,
   type DiagnosisOutcome,
@@ -25,6 +24,8 @@ import {
   signDiagnosis,
   signOfLife,
 } from '../../../protocol/index.ts';
+import type { Needs } from '../../actors/resources.ts';
+import type { DiagnosisAsked } from '../machine/app-events.ts';
 import { diagnoseTimeoutMsMax } from '../rules/index.ts';
 import { type DiagnoseNeeds, DiagnoseRunner } from './diagnose-runner.ts';
 

@@ -3,7 +3,7 @@
  * sealed with. So the copy is compared with the verified payload before it is used, and the payload is right.
  */
 
-import type { Needs } from '../../../../actors/node-resources.ts';
+import type { Needs } from '../../actors/resources.ts';
 import { boundValueProblem } from '../rules/index.ts';
 import { readApp, sealValues, storedApp } from './app-values.ts';
 import { groveValueOf } from './grove-value.ts';

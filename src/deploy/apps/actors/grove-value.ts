@@ -1,22 +1,17 @@
 /** Decrypts secret grove params for the apps that follow them. An app's secret is encrypted again before it is stored. */
 
+import { secretText } from '../../../../actors/payloads/open-secrets.ts';
 import { ownKeyOf } from '../../../../actors/payloads/secret-sealer.ts';
 import {
   awaitsKey,
-  describePlace,
-  isFingerprint,
   isParamKind,
   isSealed,
   isSecretKind,
-  levelSecrets,
-  memoized,
   openValue,
-  secretsOf,
   valuesOf,
-  wrappedFor,
 } from '../../../protocol/index.ts';
-import type { Param, Payload, SealedValue } from '../../../protocol/types.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { Param, Payload } from '../../../protocol/types.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { PendingMapping } from '../../ports.ts';
 import type { AppPlan, GroveValue, HeldApp, WaitingValue } from '../rules/index.ts';
 
@@ -38,36 +33,6 @@ export function groveValueOf<Row extends Param>(
   if (opened.ok) return { ...row, value: opened.value };
   const isAwaited = awaitsKey(payload, secret, own.fingerprint);
   return { ...row, value: '', unreadable: opened.reason, isKeyAwaited: isAwaited };
-}
-
-/** The secrets that a node has opened, each with the wrapped key that opened it. */
-const openedBy = memoized((_signer: object) => new WeakMap<SealedValue, string>());
-
-// g[impl secret.unreadable]
-/** The secrets that this node cannot open: `db-token`, `tls-key on north`. */
-export function unreadableSecrets(ports: Pick<DeployPorts, 'signer'>, payload: Payload): readonly string[] {
-  const opened = openedBy(ports.signer);
-  const isReadable = (secret: SealedValue) => {
-    const key = wrappedFor(payload, secret, ports.signer.fingerprint);
-    // Decrypting the secrets of 2,000 sites takes seconds, so a member's own secret counts as readable if it has a wrapped key for this node.
-    if (key === null || isFingerprint(secret.on ?? '')) return key !== null;
-    if (opened.get(secret) !== key && secretText(ports, payload, secret) !== null) opened.set(secret, key);
-    return opened.get(secret) === key;
-  };
-  const unreadable = [...secretsOf(payload), ...levelSecrets(payload)].filter(
-    (secret) => !isReadable(secret),
-  );
-  return [...new Set(unreadable.map((secret) => describePlace(payload, secret)))];
-}
-
-/** Null when this node cannot open the secret. */
-export function secretText(
-  { signer }: Pick<DeployPorts, 'signer'>,
-  payload: Payload,
-  secret: SealedValue,
-): string | null {
-  const opened = openValue(payload, secret, ownKeyOf({ signer }));
-  return opened.ok ? opened.value : null;
 }
 
 /** This node's value of a param in a payload, leaving its trial aside. Null: it has none, or cannot open the secret. */

@@ -2,7 +2,7 @@
 
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, ChangeOutcome, ConfirmRequest } from '../../ports.ts';
 import { isAtRest } from '../../trials/actors/own-trial.ts';
 import {

@@ -1,6 +1,6 @@
 /** Reads an app's last good definition and values, and copies them before something unconfirmed takes their place. */
 
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow } from '../../ports.ts';
 import {
   type AppDefinition,

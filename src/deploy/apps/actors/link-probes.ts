@@ -17,7 +17,7 @@ import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
 import type { AddressRow, Link } from '../../../ports/index.ts';
 import type { ProbeMessage, RelayState } from '../../../protocol/index.ts';
 import type { Result } from '../../../protocol/types.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../rules/index.ts';
 
 type Cancel = () => void;

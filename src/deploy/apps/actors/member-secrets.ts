@@ -4,7 +4,7 @@
  */
 
 import { isParamKind, isSecretKind } from '../../../protocol/index.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppDefinition } from '../rules/index.ts';
 import { isSecret, knownSecrets, openSecrets, readApp } from './app-values.ts';
 import { groveValueOf } from './grove-value.ts';

@@ -5,10 +5,10 @@
  */
 
 import { callbackActor } from '../../../../actors/inbox.ts';
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { reportsName, sendFrom } from '../../../../machines/index.ts';
 import { formatTimestamp } from '../../../protocol/index.ts';
+import type { Needs } from '../../actors/resources.ts';
 import type { AppRow, AssignedText, Assignment, AssignmentStore, Offer, OfferAnswer } from '../../ports.ts';
 import type { OffersToActuator } from '../machine/app-events.ts';
 import {

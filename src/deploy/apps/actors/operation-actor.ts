@@ -1,9 +1,9 @@
 /** Runs an operation of an app through the port for changes: a change, an undo, `prepare` or `install`. */
 
 import { callbackActor, type Inbox } from '../../../../actors/inbox.ts';
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { assert } from '../../../protocol/index.ts';
+import type { Needs } from '../../actors/resources.ts';
 import type {
   AppRow,
   ChangeHandler,

@@ -1,8 +1,8 @@
 /** Creates the events about apps that operators receive. They name the cause of a change and contain no values. */
 // g[impl apps.events]
 
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
 import type { RequestActor } from '../../../protocol/types.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow, NewOperation, OperationRow } from '../../ports.ts';
 import { type AppAsk, type AppPhase, isUnderWay } from '../rules/index.ts';
 
@@ -12,7 +12,7 @@ export function groveActor(groveId: string, seq: number): RequestActor {
   return { kind: 'grove', id: groveId, display: `grove:${seq}` };
 }
 
-export function operationStarted(app: string, id: number, operation: NewOperation): GroveEvent {
+export function operationStarted(app: string, id: number, operation: NewOperation): DeployEvent {
   const { kind, reason, attempt, generation, groveSeq, changes, actor } = operation;
   return {
     type: 'OperationStarted',
@@ -36,7 +36,7 @@ interface OperationEnding {
   readonly detail: string | null;
 }
 
-export function operationFinished(row: OperationRow, ending: OperationEnding): GroveEvent {
+export function operationFinished(row: OperationRow, ending: OperationEnding): DeployEvent {
   const { app, id, kind, actor } = row;
   const { outcome, exitCode = null, signal = null, durationMs = null, detail } = ending;
   return {
@@ -57,8 +57,8 @@ export function operationFinished(row: OperationRow, ending: OperationEnding): G
 export function paramsApplied(
   mappings: readonly { readonly appParam: string; readonly groveParam: string }[],
   { app, changes, actor }: OperationRow,
-): GroveEvent[] {
-  return changes.flatMap(({ name, seq }): GroveEvent[] => {
+): DeployEvent[] {
+  return changes.flatMap(({ name, seq }): DeployEvent[] => {
     const mapping = mappings.find(({ appParam }) => appParam === name);
     if (mapping === undefined || seq === null) return [];
     const { appParam: app_param, groveParam: grove_param } = mapping;
@@ -71,7 +71,7 @@ export function rolledBack(
   { phase }: AppRow,
   after: AppPhase,
   { app, changes, actor }: OperationRow,
-): GroveEvent[] {
+): DeployEvent[] {
   if (phase.is !== 'undoing' || isUnderWay(after)) return [];
   const { step, message: reason } = phase.cause;
   return [{ type: 'AppRolledBack', app, params: changes.map(({ name }) => name), step, reason, actor }];
@@ -82,7 +82,7 @@ export function holdEvents(
   before: AppRow,
   { hold }: Pick<AppRow, 'hold'>,
   request: { readonly ask: AppAsk; readonly actor: RequestActor } | undefined,
-): GroveEvent[] {
+): DeployEvent[] {
   const app = before.definition.name;
   if (request?.ask.what === 'hold')
     return [

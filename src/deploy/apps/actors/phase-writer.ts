@@ -7,13 +7,15 @@ import { type AnyActorRef, type EventObject, enqueueActions } from 'xstate';
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { handledEvent } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
-import { actorOfApp, phaseAfter, sendFrom } from '../../../../machines/index.ts';
+import { sendFrom } from '../../../../machines/index.ts';
 import { assert } from '../../../protocol/index.ts';
 import type { Result } from '../../../protocol/types.ts';
 import type { AppChange, AppRow, AppStore } from '../../ports.ts';
 import { isAtRest } from '../../trials/actors/own-trial.ts';
+import { actorOfApp } from '../machine/actuator-machine.ts';
 import type { AppFinding, AppWork, StepProposed } from '../machine/app-events.ts';
 import type { AppEvent, PhaseContext } from '../machine/phase-machine.ts';
+import { phaseAfter } from '../machine/phase-machine.ts';
 import {
   afterGoodFilesDrifted,
   afterTemplatesSeen,

@@ -1,11 +1,11 @@
 /** Takes the `probe` messages of all links: it makes the connections that peers ask for, and hands answers to the app that waits. */
 
 import { callbackActor } from '../../../../actors/inbox.ts';
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
 import type { ProbeHeard } from '../../../../machines/peer/peer-events.ts';
 import type { Link } from '../../../ports/index.ts';
 import type { ProbeMessage } from '../../../protocol/index.ts';
+import type { Needs } from '../../actors/resources.ts';
 import { peersAskedMax } from './link-probes.ts';
 import { Slots } from './slots.ts';
 

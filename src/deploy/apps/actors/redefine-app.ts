@@ -3,9 +3,9 @@
  * have to take a value.
  */
 
-import type { Needs } from '../../../../actors/node-resources.ts';
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
 import type { Refusal, RequestActor, Result } from '../../../protocol/types.ts';
+import type { Needs } from '../../actors/resources.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRedefinition, AppRow, PendingMapping } from '../../ports.ts';
 import {
   type AppDefinition,
@@ -202,15 +202,15 @@ export function redefinitionEvents(
   { definition: { name: app } }: HeldApp,
   redefinition: BegunChange['redefinition'],
   actor: RequestActor,
-): GroveEvent[] {
+): DeployEvent[] {
   if (redefinition === null) return [];
   const { fields, mapped, unmapped } = redefinition;
   return [
     { type: 'AppChanged', app, fields, actor },
-    ...unmapped.map(({ appParam, groveParam }): GroveEvent => {
+    ...unmapped.map(({ appParam, groveParam }): DeployEvent => {
       return { type: 'grove.mapping-removed', app, app_param: appParam, grove_param: groveParam, actor };
     }),
-    ...mapped.map(({ appParam, groveParam }): GroveEvent => {
+    ...mapped.map(({ appParam, groveParam }): DeployEvent => {
       return { type: 'grove.mapping-created', app, app_param: appParam, grove_param: groveParam, actor };
     }),
   ];

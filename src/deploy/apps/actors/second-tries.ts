@@ -3,10 +3,11 @@
  * password until its database has taken that password too. The try is noted durably, because the app may be busy with its undo.
  */
 import type { AnyActorRef } from 'xstate';
-import type { Needs } from '../../../../actors/node-resources.ts';
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
-import { actorOfApp, sendFrom } from '../../../../machines/index.ts';
+import { sendFrom } from '../../../../machines/index.ts';
+import type { Needs } from '../../actors/resources.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';
+import { actorOfApp } from '../machine/actuator-machine.ts';
 import type { AppWork } from '../machine/app-events.ts';
 import { afterOtherAppPassed, isAbout } from '../rules/index.ts';
 import { storedApp } from './app-values.ts';
@@ -18,7 +19,7 @@ type TryNeeds = Needs<never, 'store'>;
 export function grantSecondTries(
   { ports }: TryNeeds,
   self: AnyActorRef,
-  events: readonly GroveEvent[],
+  events: readonly DeployEvent[],
 ): void {
   const { store } = ports;
   const applied = events.filter((event) => event.type === 'grove.param-applied');

@@ -1,9 +1,9 @@
 /** Recovers one app at the node's start: classifies an interrupted run, and finds the remaining work. */
 
 import { callbackActor } from '../../../../actors/inbox.ts';
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
+import type { Needs } from '../../actors/resources.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow, AppStore, OperationRow } from '../../ports.ts';
 import { recoverUntried } from '../../trials/actors/upgraded-in-trial.ts';
 import type { RecordDone, StartInput, StartRecorded, StartWork } from '../machine/worker-context.ts';
@@ -41,7 +41,7 @@ export function recordStartActor({
       if (cut !== null) pace.of(app).interruptedStamp = stampOf(before);
       const trial = reporter.ownTrial();
       const finish = (row: AppRow) => {
-        const events: GroveEvent[] = cut?.state === 'succeeded' ? rolledBack(before, row.phase, cut) : [];
+        const events: DeployEvent[] = cut?.state === 'succeeded' ? rolledBack(before, row.phase, cut) : [];
         // Compare the files again: a new phase or prepared mark makes the comparison at the start stale.
         if (row.phase.is !== before.phase.is || row.prepared !== before.prepared) files.look(app);
         sendBack({

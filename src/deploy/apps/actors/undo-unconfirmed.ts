@@ -12,12 +12,12 @@
  * app's machine takes over, and when the node leaves its grove.
  */
 
-import type { AnyActorRef } from 'xstate';
+import { type AnyActorRef, createActor } from 'xstate';
 import { callbackActor } from '../../../../actors/inbox.ts';
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { stopWithOrphans } from '../../../../machines/index.ts';
 import type { GroveStore } from '../../../ports/index.ts';
+import type { Needs } from '../../actors/resources.ts';
 import type { ChangeHandler, ChangeOutcome, RunningTask } from '../../ports.ts';
 import type { AppSeed, CheckerToHealth, ToChecker } from '../machine/app-events.ts';
 import type {
@@ -44,12 +44,12 @@ import {
   settledPhase,
   undoing,
 } from '../rules/index.ts';
-import type { CreateUndo, UndoActors } from './app-resources.ts';
 import { ChangePace } from './change-pace.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { lateFailure } from './health-check.ts';
 import { storeApp } from './phase-writer.ts';
 import { noteProbe } from './probation-notes.ts';
+import { provideApp, type UndoActors } from './provide-apps.ts';
 
 export type UndoNeeds = Needs<'log', 'store' | 'clock' | 'signer' | 'changes' | 'secrets'>;
 
@@ -66,12 +66,16 @@ const freshSeed = {
 const noRoutineChecks = { waitMs: null, lapseMs: null, isInDoubt: false };
 
 /** Starts an app's actor for each unconfirmed change, as a child of `parent`. Returns the function that stops them. */
-export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef, createUndo: CreateUndo): () => void {
+export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef): () => void {
   const undos = (needs.ports.store.notes().unconfirmedApps ?? []).flatMap((app) => {
     if (!app.unconfirmed) return [];
     const seed: AppSeed = { ...freshSeed, app: app.name, phase: 'undoing' };
     const actors = actorsOnRecord(needs, app, app.unconfirmed, () => stopWithOrphans(undo));
-    const undo = createUndo(parent, actors, seed);
+    const undo: AnyActorRef = createActor(provideApp(actors), {
+      id: `undo.${app.name}`,
+      parent,
+      input: seed,
+    });
     return [undo];
   });
   for (const undo of undos) undo.start();

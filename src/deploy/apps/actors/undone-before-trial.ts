@@ -3,8 +3,8 @@
  * the last good copy has the digest of that state and the cause of its undo.
  */
 
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { utf8Bytes } from '../../../protocol/index.ts';
+import type { Needs } from '../../actors/resources.ts';
 import type { AppRow } from '../../ports.ts';
 import {
   type AppFailure,

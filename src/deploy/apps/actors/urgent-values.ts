@@ -1,8 +1,8 @@
 /** Tells from the node's history of payloads which waiting values of the grove must not wait for an app's `spread`. */
 
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { storedVersions } from '../../../../actors/payloads/last-listing.ts';
 import { paramOfApp, parseTimestamp, payloadView } from '../../../protocol/index.ts';
+import type { Needs } from '../../actors/resources.ts';
 import type { PendingMapping } from '../../ports.ts';
 import type { AppDefinition, AppPlan } from '../rules/index.ts';
 import { isSecret } from './app-values.ts';

@@ -5,20 +5,22 @@
  */
 
 import { type AnyActorRef, setup } from 'xstate';
-import { actuatorName, toSupervisor } from '../../../../machines/actor-of-node.ts';
-import { appDelays, retryDelay } from '../../../../machines/delays.ts';
+import { toSupervisor } from '../../../../machines/actor-of-node.ts';
+import type { ChildHappened, ChildNews, ChildSettled } from '../../../../machines/child-events.ts';
 import { stopChild, withoutLog } from '../../../../machines/failed-child.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
-import { refusalOf } from '../../../protocol/index.ts';
+import { appOfParam, refusalOf } from '../../../protocol/index.ts';
+import type { Refusal } from '../../../protocol/types.ts';
+import { appDelays, retryDelay } from './app-delays.ts';
 import type {
   ActuatorToRegistry,
-  ActuatorToSupervisor,
   AppGone,
   AppSeed,
   OffersToActuator,
   RegistryToActuator,
   SupervisorToActuator,
 } from './app-events.ts';
+import { actuatorName } from './app-events.ts';
 import { phaseMachine } from './phase-machine.ts';
 
 export interface ActuatorContext {
@@ -72,10 +74,11 @@ export const actuatorMachine = base
   .extend({
     actions: {
       passUp: base.enqueueActions(({ context, event, enqueue }) => {
-        if (event.type === 'app.settled')
-          enqueue.assign({ asked: context.asked.filter(({ requestId }) => requestId !== event.requestId) });
-        else if (event.type !== 'app.happened') return;
-        enqueue.sendTo(toSupervisor, event satisfies ActuatorToSupervisor);
+        if (event.type === 'app.happened')
+          enqueue.sendTo(toSupervisor, { ...event, type: 'child.happened' } satisfies ChildHappened);
+        if (event.type !== 'app.settled') return;
+        enqueue.assign({ asked: context.asked.filter(({ requestId }) => requestId !== event.requestId) });
+        enqueue.sendTo(toSupervisor, { ...event, type: 'child.settled' } satisfies ChildSettled);
       }),
       passToRegistry: base.enqueueActions(({ event, enqueue }) => {
         if (event.type === 'app.request') enqueue.sendTo('registry', event);
@@ -96,20 +99,12 @@ export const actuatorMachine = base
         if (event.type !== 'app.request') return;
         const message =
           'the apps of this node could not be read yet and are tried again: try again in a moment';
-        enqueue.sendTo(toSupervisor, {
-          type: 'app.settled',
-          requestId: event.requestId,
-          verdict: { ok: false, reason: { code: 'operation_in_progress', message } },
-        } satisfies ActuatorToSupervisor);
+        enqueue.sendTo(toSupervisor, refused(event.requestId, { code: 'operation_in_progress', message }));
       }),
       refuseBroken: base.enqueueActions(({ event, enqueue }) => {
         if (event.type !== 'app.request') return;
         const message = `the actor of the app ${event.app} failed and is started again: try again in a moment`;
-        enqueue.sendTo(toSupervisor, {
-          type: 'app.settled',
-          requestId: event.requestId,
-          verdict: { ok: false, reason: { code: 'operation_in_progress', message } },
-        } satisfies ActuatorToSupervisor);
+        enqueue.sendTo(toSupervisor, refused(event.requestId, { code: 'operation_in_progress', message }));
       }),
       countRefusal: base.assign({ refusedRounds: ({ context }) => (context.refusedRounds ?? 0) + 1 }),
       resetBackOff: base.assign({ refusedRounds: 0 }),
@@ -148,7 +143,7 @@ export const actuatorMachine = base
       restartLater: base.enqueueActions(({ context, event, enqueue, self }) => {
         if (!('actorId' in event)) return;
         const app = event.actorId.slice(appActorId('').length);
-        stopChild(enqueue, self, event.actorId);
+        stopChild(enqueue, self, event.actorId, { holdsSecrets: true });
         enqueue.assign({
           apps: context.apps.filter((known) => known !== app),
           broken: [...context.broken, app],
@@ -221,19 +216,30 @@ export const actuatorMachine = base
     },
   });
 
+/** The actuator's event for the supervisor's news. */
+export function actuatorEventOf(news: ChildNews): SupervisorToActuator | null {
+  if (news.type !== 'values.changed') return null;
+  const mayAssign = news.names.some((name) => appOfParam(name) !== null);
+  return { type: 'params.changed', seq: news.seq, ...(mayAssign && { mayAssign }) };
+}
+
 function settledAsUnknown({
   app,
   requestId,
 }: {
   readonly app: string;
   readonly requestId: string;
-}): ActuatorToSupervisor {
-  return { type: 'app.settled', requestId, verdict: refusalOf('no-app', app) };
+}): ChildSettled {
+  return refused(requestId, refusalOf('no-app', app).reason);
 }
 
-function settledAsLost(requestId: string, app: string): ActuatorToSupervisor {
+function settledAsLost(requestId: string, app: string): ChildSettled {
   const message = `the actor of the app ${app} failed: read \`apps show ${app}\` to see whether the change is in, then try again`;
-  return { type: 'app.settled', requestId, verdict: { ok: false, reason: { code: 'internal', message } } };
+  return refused(requestId, { code: 'internal', message });
+}
+
+function refused(requestId: string, reason: Refusal): ChildSettled {
+  return { type: 'child.settled', requestId, verdict: { ok: false, reason } };
 }
 
 /** Undefined while the app has no machine. */

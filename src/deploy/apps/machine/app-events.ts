@@ -3,9 +3,12 @@
  * and back. None of them holds the value of a param: values stay in the store, and with the pending requests.
  */
 
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
+import type { DiagnosisSubject } from '../../../protocol/index.ts';
 import type { Json, Refusal, Result } from '../../../protocol/types.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppPhase, PhaseEvent } from '../rules/index.ts';
+
+export const actuatorName = 'paramActuator';
 
 export type AppAskKind =
   | 'create'
@@ -91,7 +94,7 @@ type ParamsChanged = {
 };
 export type SupervisorToActuator = AppRequest | ParamsChanged;
 
-// Registry or app → actuator → supervisor.
+// Registry or app → actuator, which passes them to the supervisor.
 /** A request about an app ended. */
 export type AppSettled = {
   readonly type: 'app.settled';
@@ -99,8 +102,7 @@ export type AppSettled = {
   readonly verdict: Result<{ readonly [key: string]: Json }, Refusal>;
 };
 /** Events about an app for operators. */
-export type AppHappened = { readonly type: 'app.happened'; readonly events: readonly GroveEvent[] };
-export type ActuatorToSupervisor = AppSettled | AppHappened;
+export type AppHappened = { readonly type: 'app.happened'; readonly events: readonly DeployEvent[] };
 
 // Actuator ⇄ registry.
 /** Find the mappings that have a pending value. */
@@ -223,3 +225,7 @@ export type CheckerToHealth =
 /** The app is removed; its machine is done. */
 export type AppGone = { readonly type: 'app.gone'; readonly app: string };
 export type AppToActuator = AppSettled | AppHappened | AppGone;
+
+// Operator → diagnoses.
+/** An operator's request. Its callback is in the resource `diagnoses`. */
+export type DiagnosisAsked = { readonly type: 'diagnosis.asked' } & DiagnosisSubject;

@@ -5,8 +5,8 @@
  */
 import { setup } from 'xstate';
 import { expectType } from '../../../../machines/changes.ts';
-import { appDelays } from '../../../../machines/delays.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
+import { appDelays } from './app-delays.ts';
 import type {
   CheckerToHealth,
   CheckPlan,

@@ -10,10 +10,10 @@
  */
 import { type AnyMachineSnapshot, setup, transition } from 'xstate';
 import { expectType } from '../../../../machines/changes.ts';
-import { appDelays } from '../../../../machines/delays.ts';
 import { stopChild, withoutLog } from '../../../../machines/failed-child.ts';
 import { unprovidedAction, unprovidedActor } from '../../../../machines/unprovided.ts';
 import type { AppPhase, PhaseEvent } from '../rules/index.ts';
+import { appDelays } from './app-delays.ts';
 import type {
   ActuatorToApp,
   AppFinding,
@@ -131,7 +131,7 @@ export const phaseMachine = base
       }),
       // g[impl actuation.isolated]
       replaceHealthLater: base.enqueueActions(({ context, enqueue, self }) => {
-        stopChild(enqueue, self, 'health', { name: `app.${context.seed.app}.health` });
+        stopChild(enqueue, self, 'health', { name: `app.${context.seed.app}.health`, holdsSecrets: true });
         enqueue.assign({ isHealthDown: true });
         enqueue.raise({ type: 'health.restart' }, { id: 'healthRestart', delay: 'healthRestart' });
       }),

@@ -3,9 +3,9 @@
  * values.
  */
 
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
 import type { Step } from '../../../../machines/step.ts';
 import type { Json, Refusal, Result } from '../../../protocol/types.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type {
   ActuatorToApp,
   AppFinding,
@@ -51,7 +51,7 @@ export type StartWork = Pick<AppSeed, 'installed' | 'attempts' | 'work' | 'insta
 /** The app's recovery at the node's start is stored. */
 export type StartRecorded = StartWork & {
   readonly type: 'start.recorded';
-  readonly events: readonly GroveEvent[];
+  readonly events: readonly DeployEvent[];
 };
 
 export type LeftoversInput = { readonly app: string; readonly leftovers: readonly string[] };
@@ -77,17 +77,17 @@ export type ChangeDone = {
       readonly attempts: number;
       /** Answers the request. */
       readonly value: { readonly [key: string]: Json };
-      readonly events: readonly GroveEvent[];
+      readonly events: readonly DeployEvent[];
     }
   /** Nothing is stored: the values stay with their mappings, where newer ones replace them. */
-  | { readonly type: 'change.postponed'; readonly waitMs: number; readonly events: readonly GroveEvent[] }
+  | { readonly type: 'change.postponed'; readonly waitMs: number; readonly events: readonly DeployEvent[] }
   | { readonly type: 'change.refused'; readonly refusal: Refusal }
   /** The change could not be stored; a retry may succeed. */
   | {
       readonly type: 'change.failed';
       readonly attempts: number;
       readonly refusal: Refusal;
-      readonly events: readonly GroveEvent[];
+      readonly events: readonly DeployEvent[];
     }
 );
 
@@ -109,7 +109,7 @@ export type RecordDone =
       /** No back-off follows: an operator, a newer definition or a retry has ended the operation. */
       readonly held?: boolean;
       readonly timedPhase?: TimedPhase | null;
-      readonly events: readonly GroveEvent[];
+      readonly events: readonly DeployEvent[];
     }
   | { readonly type: 'record.failed'; readonly detail: string };
 
@@ -121,13 +121,13 @@ export type VerdictDone =
       readonly type: 'verdict.recorded';
       readonly isGood: boolean;
       readonly timedPhase: TimedPhase | null;
-      readonly events: readonly GroveEvent[];
+      readonly events: readonly DeployEvent[];
     }
   | Extract<RecordDone, { type: 'record.failed' }>;
 
 export type RemoveInput = { readonly app: string; readonly request: AppRequest };
 export type RemoveDone =
-  | { readonly type: 'app.removed'; readonly events: readonly GroveEvent[] }
+  | { readonly type: 'app.removed'; readonly events: readonly DeployEvent[] }
   | { readonly type: 'remove.failed'; readonly refusal: Refusal };
 
 export type AppMachineEvent =
@@ -172,6 +172,6 @@ export function settled(
 }
 
 /** An empty list of events sends no message. */
-export function happened(events: readonly GroveEvent[]): AppToActuator[] {
+export function happened(events: readonly DeployEvent[]): AppToActuator[] {
   return events.length === 0 ? [] : [{ type: 'app.happened', events }];
 }

@@ -4,12 +4,13 @@
  * a change of the grove waits. The worker's actors write no phase: each proposes its step to the app.
  */
 import { setup } from 'xstate';
-import { actorOfNode, actuatorName } from '../../../../machines/actor-of-node.ts';
-import { appDelays } from '../../../../machines/delays.ts';
+import { actorOfNode } from '../../../../machines/actor-of-node.ts';
 import { interpreter } from '../../../../machines/interpreter.ts';
 import { changing } from '../../../../machines/step.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
+import { appDelays } from './app-delays.ts';
 import type { AppOperation, AppRequest, AppSeed, AppToActuator, WorkerToApp } from './app-events.ts';
+import { actuatorName } from './app-events.ts';
 import {
   type AppContext,
   type AppMachineEvent,

@@ -1,9 +1,9 @@
 /** The steps of an app's worker: pure functions that turn context and event into a new context and messages. */
 
-import { retryDelay } from '../../../../machines/delays.ts';
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
 import { changing, sending } from '../../../../machines/step.ts';
 import type { Refusal } from '../../../protocol/types.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
+import { retryDelay } from './app-delays.ts';
 import type { AppRequest, AppWork, TimedPhase } from './app-events.ts';
 import {
   type AppContext,
@@ -90,7 +90,7 @@ export function acceptCancel(_context: AppContext, { requestId }: AppRequest): A
  */
 export function deferWork({ app, heard }: AppContext, { params }: AppWork): AppStep {
   const fresh = params.filter(({ appParam, seq }) => heard[appParam] !== seq);
-  const events = fresh.map(({ appParam }): GroveEvent => {
+  const events = fresh.map(({ appParam }): DeployEvent => {
     return { type: 'grove.param-deferred', app, app_param: appParam, reason: 'operation_in_progress' };
   });
   return { changes: { work: true, heard: withChanges(heard, fresh) }, effects: happened(events) };

@@ -1,5 +1,5 @@
 /** Finds the route to a member from the reports, asks it for a diagnosis, and puts each failure into words. */
-import { diagnosesPerMinuteMax, trialMachineOf, verdictsOf } from '../../../../actors/index.ts';
+
 import { currentPayload } from '../../../operator/grove-view.ts';
 import type { ControlSources } from '../../../operator/node-view.ts';
 import {
@@ -16,8 +16,11 @@ import {
   withFailedRun,
 } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../../protocol/types.ts';
+import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { awaitFirstReports } from '../../rollouts/methods/first-reports.ts';
 import { type JudgedMember, openingText, upstreamOf } from '../../rules.ts';
+import { trialMachineOf } from '../../trials/actors/trial-state.ts';
+import { diagnosesPerMinuteMax } from '../actors/diagnose-runner.ts';
 import { assignedDefinition } from '../index.ts';
 
 // i[impl fleet.diagnose]

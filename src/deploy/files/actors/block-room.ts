@@ -1,9 +1,9 @@
 /** Room for blocks: whether a source fits on the disk, and which blocks go to make room. */
 import type { EventObject } from 'xstate';
 import { callbackActor } from '../../../../actors/inbox.ts';
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { noticesOf } from '../../../../actors/notice-board.ts';
 import type { LifeNotice } from '../../../../machines/notices.ts';
+import type { Needs } from '../../actors/resources.ts';
 import type { FetchInput } from '../machine/fetch-machine.ts';
 import type { FetchEvent } from '../machine/file-events.ts';
 import { type Holding, sumOfSizes } from './holding.ts';

@@ -3,7 +3,7 @@
  * not run the apps. So the list is stored in the database. Losing the list only makes the next transfer larger.
  */
 
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import {
   type AppSource,
   BaseFinder,

@@ -7,11 +7,11 @@
  */
 import type { EventObject } from 'xstate';
 import { callbackActor } from '../../../../actors/inbox.ts';
-import type { Needs } from '../../../../actors/node-resources.ts';
 import { noticesOf } from '../../../../actors/notice-board.ts';
 import type { FetchStranded } from '../../../../machines/dial/dial-events.ts';
 import { dialLoopName, sendFrom } from '../../../../machines/index.ts';
 import { nextHopOf } from '../../../protocol/index.ts';
+import type { Needs } from '../../actors/resources.ts';
 import { type FileAnswer, relayHopsMax, relayMark } from '../../rules.ts';
 import type { FetchInput, PeerInput, RestInput, SeekInput } from '../machine/fetch-machine.ts';
 import type { FetchEvent } from '../machine/file-events.ts';

@@ -3,10 +3,10 @@
  * The block store is the only lasting state, so any client resumes any upload by asking what is lacking.
  */
 
-import type { Needs } from '../../../../actors/node-resources.ts';
 import type { LifeNotice } from '../../../../machines/notices.ts';
 import { refuse } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
+import type { Needs } from '../../actors/resources.ts';
 import type {
   FetchOutcome,
   LackingObject,

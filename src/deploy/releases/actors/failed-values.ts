@@ -22,7 +22,7 @@ import {
   withoutTrial,
 } from '../../../protocol/index.ts';
 import type { Payload, Value } from '../../../protocol/types.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { blamesAny, isSameFailure, mayFollow, troublesOf } from '../../rules.ts';
 import { digestIn } from '../../trials/actors/trial-memory.ts';
 import type { ReportSources } from './release-witnesses.ts';

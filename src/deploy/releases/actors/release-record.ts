@@ -26,7 +26,7 @@ import { type ReportSources, witnessesOf } from './release-witnesses.ts';
 
 interface Published {
   readonly request: PublishRequest;
-  readonly before: { readonly payload: Payload; readonly version: { readonly hash: string } } | null;
+  readonly before: { readonly payload: Payload; readonly hash: string } | null;
   readonly after: Payload;
   readonly hash: string;
   readonly message: string | undefined;
@@ -35,7 +35,7 @@ interface Published {
 /** What the transaction of a new version writes. Undefined if the record has missed a version. */
 export function recordStepOf(sources: ReportSources, published: Published): RecordStep | undefined {
   const { request, after, hash, message } = published;
-  if (published.before !== null && sources.store.releases.progress()?.hash !== published.before.version.hash)
+  if (published.before !== null && sources.store.releases.progress()?.hash !== published.before.hash)
     return undefined;
   const before = published.before?.payload ?? after;
   const { change } = request;

@@ -1,9 +1,9 @@
 /** Finds the definitions that a report is about. A member that is off or behind runs what an earlier version assigned. */
 
-import { appChangesAt } from '../../../../actors/payloads/stored-history.ts';
 import type { GroveStore } from '../../../ports/index.ts';
 import { definitionsOf, payloadView } from '../../../protocol/index.ts';
 import type { Payload, ReportFacts } from '../../../protocol/types.ts';
+import { appChangesAt } from './app-changes-at.ts';
 
 type Definitions = ReturnType<typeof definitionsOf>;
 

@@ -4,7 +4,7 @@
  * The leader's record has most names. A stored version is read only if it may have brought a release that the record does not name for it.
  * The page asks every few seconds, so such a version is read once, and the names are put together once for each version in force.
  */
-import { allHeads, appChangesAt, originOf } from '../../../../actors/index.ts';
+import { allHeads } from '../../../../actors/index.ts';
 import { keyOf, StoreCache } from '../../../operator/history-cache.ts';
 import type { ControlSources } from '../../../operator/node-view.ts';
 import { turnsOn } from '../../../operator/turns.ts';
@@ -21,6 +21,8 @@ import {
 } from '../../../protocol/index.ts';
 import type { SignedDefinition } from '../../apps/methods/fleet-results.ts';
 import type { ReleaseName } from '../../rules.ts';
+import { appChangesAt } from '../actors/app-changes-at.ts';
+import { originOf } from '../actors/release-record.ts';
 
 interface StoredDefinition {
   readonly param: string;

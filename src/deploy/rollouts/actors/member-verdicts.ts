@@ -1,19 +1,19 @@
 /** Collects the node's reports, links and address book, and judges from them whether each member is up to date. */
 
 import type { ActorRefFrom, SnapshotFrom } from 'xstate';
-import type { NodeResources } from '../../../../actors/node-resources.ts';
 import { type Notices, noticesOf } from '../../../../actors/notice-board.ts';
 import type { PayloadCache } from '../../../../actors/payloads/payload-cache.ts';
 import type { supervisorMachine } from '../../../../machines/supervisor/supervisor-machine.ts';
 import type { Clock } from '../../../ports/index.ts';
 import type { SavedRow } from '../../../protocol/dialling/book.ts';
 import { ByFingerprint, detailFields } from '../../../protocol/index.ts';
+import type { DeployResources } from '../../actors/resources.ts';
 import { type GroveVerdicts, judgeGrove, type MemberEvidence } from '../../rules.ts';
 
 type Supervisor = SnapshotFrom<typeof supervisorMachine>;
 
 export type JudgingNode = { readonly cache: PayloadCache } & {
-  readonly reporter: NodeResources['reporter'];
+  readonly reporter: DeployResources['reporter'];
   readonly supervisor: ActorRefFrom<typeof supervisorMachine>;
 };
 

@@ -1,5 +1,5 @@
 /** Finds the members that a request to retry, restart or resume is for, from their reports. */
-import { verdictsOf } from '../../../../actors/index.ts';
+
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import type { ControlSources } from '../../../operator/node-view.ts';
 import {
@@ -22,6 +22,7 @@ import {
   mayHaveUndone,
   vanishedWhileTaking,
 } from '../../rules.ts';
+import { verdictsOf } from '../actors/member-verdicts.ts';
 import type { ChangeControl, RestartedMembers, RetriedMembers } from './change-results.ts';
 import { awaitFirstReports } from './first-reports.ts';
 

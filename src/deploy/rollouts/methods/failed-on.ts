@@ -1,5 +1,5 @@
 /** Answers questions about single changes from the members' reports and the stored history. */
-import { verdictsOf } from '../../../../actors/index.ts';
+
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import type { ControlSources } from '../../../operator/node-view.ts';
 import { entriesDown } from '../../../operator/read-history.ts';
@@ -7,6 +7,7 @@ import { isRequiredBy, requiredOnMembers } from '../../apps/methods/empty-values
 import { repeatedFailures } from '../../releases/methods/repeated-failures.ts';
 import { likelyCause } from '../../rules.ts';
 import { localWindowFindings, reportedWindows, windowNotes } from '../../windows/methods/reported-windows.ts';
+import { verdictsOf } from '../actors/member-verdicts.ts';
 import { restartedMembers, resumedMembers, retriedMembers } from './asked-members.ts';
 import type { ChangeControl } from './change-results.ts';
 import { concerns, followsAnything, takersOf, unfollowed } from './followers.ts';

@@ -1,8 +1,9 @@
 /** Waits for the first reports of members that have just linked. */
-import { verdictsOf } from '../../../../actors/index.ts';
+
 import { connectedPeers, knownReports } from '../../../operator/grove-view.ts';
 import type { ControlSources } from '../../../operator/node-view.ts';
 import type { JudgedMember } from '../../rules.ts';
+import { verdictsOf } from '../actors/member-verdicts.ts';
 
 const firstReportWithinMs = 3_000;
 const lookEveryMs = 50;

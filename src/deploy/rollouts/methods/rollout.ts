@@ -3,7 +3,7 @@
  * and the metrics. It adds words and dates, and judges nobody.
  */
 
-import { verdictsOf, whenStoreFails } from '../../../../actors/index.ts';
+import { whenStoreFails } from '../../../../actors/index.ts';
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import { labelAt, receivedMsOf } from '../../../operator/history-cache.ts';
 import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../../operator/index.ts';
@@ -42,6 +42,7 @@ import {
   troubleWords,
 } from '../../rules.ts';
 import { failuresOfAbort, runningTrialSummary, trialSentences } from '../../trials/methods/trial-view.ts';
+import { verdictsOf } from '../actors/member-verdicts.ts';
 import type { ReportedApp } from '../words/app-advice.ts';
 import {
   causeField,

@@ -51,7 +51,7 @@ export function repairOf(parts: Sources, member: JudgedMember, app: string): Pic
 function siteOf({ system, clock, ownFingerprint }: Sources, { fp, verdict }: JudgedMember) {
   if (fp === ownFingerprint) {
     const nowMs = clock.now();
-    return { ...system.reporter.ownSite(), saidMs: nowMs, madeMs: nowMs };
+    return { ...system.ownSite(), saidMs: nowMs, madeMs: nowMs };
   }
   const heard = knownReports({ system }).known.get(fp);
   if (heard === undefined) return null;

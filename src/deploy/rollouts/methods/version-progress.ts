@@ -1,5 +1,5 @@
 /** How the change of one version stands on the members, for a command that waits. */
-import { verdictsOf } from '../../../../actors/index.ts';
+
 import { currentPayload } from '../../../operator/grove-view.ts';
 import type { ControlSources } from '../../../operator/node-view.ts';
 import { entriesDown } from '../../../operator/read-history.ts';
@@ -7,6 +7,7 @@ import { payloadView, placeKey, placeOf, retryOf, usesApps } from '../../../prot
 import type { HistoryChange, Payload, Place } from '../../../protocol/types.ts';
 import { followedBy } from '../../apps/index.ts';
 import { type GroveNow, judgeChange, judgeRetry } from '../../rules.ts';
+import { verdictsOf } from '../actors/member-verdicts.ts';
 import type { ChangeControl } from './change-results.ts';
 
 /** A wait asks for the same few versions up to four times a second, and reading one of a large grove takes ten milliseconds. */

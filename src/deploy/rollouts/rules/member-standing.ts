@@ -19,6 +19,7 @@ import {
   type ReportHistory,
   timestampStepMs,
 } from '../../../protocol/index.ts';
+import type { PublishedVersion } from '../../../protocol/reports/published-version.ts';
 import type { ReportFacts, Version } from '../../../protocol/types.ts';
 import { appObstacle } from './app-readiness.ts';
 import { onlyWaits } from './app-troubles.ts';
@@ -111,15 +112,6 @@ export interface MemberEvidence {
   readonly hasUnseenLoss?: boolean;
   /** The params of the signed apps that are assigned to the member. Absent in a grove without signed apps. */
   readonly assigned?: readonly string[];
-}
-
-export interface PublishedVersion {
-  readonly seq: number;
-  readonly hash: string;
-  /** When this node published or received it. */
-  readonly publishedMs: number;
-  /** The params that it changed; empty for a version from before the node's start. */
-  readonly changed: readonly string[];
 }
 
 /** The payload that members are judged by. */

@@ -6,11 +6,12 @@
  * trial for a service that never came up. So the tried values wait for that verdict, which the app's own times bound.
  */
 
+import type { OwnTrial } from '../../../../actors/gossip/own-trial.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { GroveNotes } from '../../../ports/index.ts';
 import { type CheckNeeds, checkedState } from '../../apps/actors/health-check.ts';
 import type { HealthReader } from '../../apps/actors/health-records.ts';
-import { isAtRest, type OwnTrial, triedMappings } from './own-trial.ts';
+import { isAtRest, triedMappings } from './own-trial.ts';
 
 type BystanderNeeds = CheckNeeds & { readonly healthRecords: HealthReader };
 

@@ -3,11 +3,12 @@
  * It counts the trial's setbacks, and runs no check itself.
  */
 
+import type { OwnTrial } from '../../../../actors/gossip/own-trial.ts';
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { Timer } from '../../../../actors/timers.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { HealthReader } from '../../apps/actors/health-records.ts';
 import {
   type AppFailure,
@@ -17,7 +18,7 @@ import {
   isRollingBack,
 } from '../../apps/rules/index.ts';
 import { setbackSpanMs, setbacksMax } from '../../rules.ts';
-import { isSetback, type OwnTrial, triedMappings } from './own-trial.ts';
+import { isSetback, triedMappings } from './own-trial.ts';
 
 interface HealthParts {
   readonly ports: Pick<DeployPorts, 'store' | 'clock'>;

@@ -1,7 +1,6 @@
-/** On a member of a trial: which params it tries, and which of its apps follow them. */
+/** On a member of a trial: which of its apps follow the tried params. */
 
-import { allValues, appOfParam, triedNames } from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+import type { OwnTrial } from '../../../../actors/gossip/own-trial.ts';
 import {
   type AppPhase,
   causeIn,
@@ -11,41 +10,6 @@ import {
   undoneIn,
 } from '../../apps/rules/index.ts';
 import type { AppRow, AppStore, MappingRow } from '../../ports.ts';
-
-/** The part of a trial that concerns one member. */
-export interface OwnTrial {
-  readonly id: number;
-  /** Number of the payload that asked after the bake time; null before that. */
-  readonly asked: number | null;
-  /** Number of the payload that this was read from. */
-  readonly seq: number;
-  /** Params whose value the trial changes for this member. */
-  readonly names: ReadonlySet<string>;
-  /** Signed apps that the trial adds, changes or removes for this member. Absent: none. */
-  readonly apps?: readonly string[];
-  readonly bakeMs?: number;
-}
-
-/** Null without a trial, and for a member outside it. */
-export function ownTrialIn(payload: Payload, fingerprint: string): OwnTrial | null {
-  const { trial, seq } = payload;
-  if (trial === undefined || !trial.members.includes(fingerprint)) return null;
-  const names = triedNames(payload, fingerprint);
-  const isOfKindApp = (name: string) =>
-    [...allValues(payload), ...trial.set].some((value) => value.name === name && value.kind === 'app');
-  const apps = names.flatMap((name) => {
-    const app = appOfParam(name);
-    return app !== null && isOfKindApp(name) ? [app] : [];
-  });
-  return {
-    id: trial.id,
-    asked: trial.asked ?? null,
-    seq,
-    names: new Set(names),
-    bakeMs: trial.bake_secs * 1_000,
-    ...(apps.length > 0 && { apps }),
-  };
-}
 
 /** The mappings that follow a tried param, by app. An app with a tried definition has an entry, with all its mappings. */
 export function triedMappings(

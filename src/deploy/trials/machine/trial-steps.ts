@@ -1,19 +1,19 @@
 /** The context of the trial's machine, and its steps: pure functions from context and event to changes and messages. */
 
+import type { ChildHappened, ChildNews, ChildStart } from '../../../../machines/child-events.ts';
 import type { Publish, PublishRefused, RequestWithdraw, StandingTrial } from '../../../../machines/events.ts';
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
 import { changing, type Step, sending } from '../../../../machines/step.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
 import { questionOf, type TrialJudgement } from '../../rules.ts';
-import {
-  type ToTrial,
-  type TrialChanged,
-  type TrialDisowned,
-  type TrialHappened,
-  type TrialInput,
-  type TrialJudged,
-  type TrialPause,
-  type TrialRecalled,
-  trialRequestPrefix,
+import type {
+  SupervisorToTrial,
+  ToTrial,
+  TrialChanged,
+  TrialDisowned,
+  TrialInput,
+  TrialJudged,
+  TrialPause,
+  TrialRecalled,
 } from './trial-events.ts';
 
 export interface TrialContext {
@@ -43,7 +43,7 @@ export interface TrialContext {
 }
 
 /** The effects are events for the supervisor. */
-export type TrialStep = Step<TrialContext, Publish | RequestWithdraw | TrialHappened>;
+export type TrialStep = Step<TrialContext, Publish | RequestWithdraw | ChildHappened>;
 
 /** The steps that the machine publishes by itself. Only an operator resumes. */
 type OwnStep = 'ask' | 'widen' | 'promote' | 'abort';
@@ -51,6 +51,30 @@ type OwnStep = 'ask' | 'widen' | 'promote' | 'abort';
 export const unwatchedReason = 'the leader was restored, upgraded or replaced while the trial ran';
 const restored = 'the leader was behind its members, and took the trial from them';
 const afresh = { reason: null, bakeEndsMs: null, refusal: null } as const;
+
+/** The prefix of the ids of the machine's own requests. */
+const trialRequestPrefix = 'trial.';
+
+export function trialInput({ ownFingerprint, standing }: ChildStart): TrialInput {
+  return { ownFingerprint, seq: standing?.version.seq ?? 0, trial: standing?.trial ?? null };
+}
+
+/** The machine's event for the supervisor's news. A grove without a trial sends the machine nothing. */
+export function trialEventOf(news: ChildNews): SupervisorToTrial | null {
+  if (news.type === 'publish.refused') return news.requestId.startsWith(trialRequestPrefix) ? news : null;
+  if (news.type !== 'version.taken') return null;
+  const { trial = null, version } = news.taken.standing;
+  if (trial === null && news.before?.trial === undefined) return null;
+  const own = news.taken.type === 'payload.published' ? news.taken : null;
+  return {
+    type: 'trial.changed',
+    seq: version.seq,
+    trial,
+    actor: own?.actor ?? null,
+    ending: own?.trialEnding ?? null,
+    ...(own?.keptTrial !== undefined && { kept: own.keptTrial }),
+  };
+}
 
 export function initialTrialContext({ ownFingerprint, seq, trial }: TrialInput): TrialContext {
   return { ownFingerprint, seq, trial, judgement: null, ...afresh, found: trial, lastAbort: null };
@@ -218,8 +242,8 @@ function requestIdOf({ id }: StandingTrial, step: OwnStep): string {
   return `${trialRequestPrefix}${id}.${step}`;
 }
 
-function happened(event: GroveEvent): TrialHappened {
-  return { type: 'trial.happened', event };
+function happened(event: DeployEvent): ChildHappened {
+  return { type: 'child.happened', events: [event] };
 }
 
 function actorOf({ actor }: TrialChanged) {

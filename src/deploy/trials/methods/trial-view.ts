@@ -1,7 +1,5 @@
 /** Answers `grove trial`: the running trial from the leader's machine, and an ended one from the stored history. */
 
-import { judgementOf, trialMachineOf, verdictsOf } from '../../../../actors/index.ts';
-import { abortedByChange, abortedWithoutReason } from '../../../../machines/index.ts';
 import { currentPayload } from '../../../operator/grove-view.ts';
 import { receivedMsOf } from '../../../operator/history-cache.ts';
 import type { HistoryEntry, RolloutSentence, TrialStatus } from '../../../operator/index.ts';
@@ -23,10 +21,14 @@ import {
   withoutTrial,
 } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result, Trial } from '../../../protocol/types.ts';
+import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { type Failure, failuresOfTrial, shareFailures } from '../../rollouts/methods/shared-failures.ts';
 import { bakeLeftMs, endedApps, failsOtherwise, type JudgedMember, keptNames, planOf } from '../../rules.ts';
 import type { DeploySystem } from '../../system.ts';
+import { trialMachineOf } from '../actors/trial-state.ts';
+import { judgementOf } from '../actors/trial-watch.ts';
 import type { TrialContext } from '../machine/trial-steps.ts';
+import { abortedByChange, abortedWithoutReason } from '../machine/trial-steps.ts';
 import {
   describeTrial,
   listText,

@@ -17,7 +17,7 @@ import type { Inbox } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { Timer } from '../../../../actors/timers.ts';
 import { parseTimestamp } from '../../../protocol/index.ts';
-import type { DeployPorts } from '../../actors/resources.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { Absence } from '../../apps/actors/absence.ts';
 import { restartRequest } from '../../apps/actors/own-retries.ts';
 import {

@@ -1,7 +1,6 @@
 /** What an app's maintenance window means for one decision. `src/deploy/windows/rules/window-gate.ts` has the rule. */
 
-import type { Needs } from '../../../../actors/node-resources.ts';
-import type { GroveEvent } from '../../../../machines/grove-events.ts';
+import type { Needs } from '../../actors/resources.ts';
 import { readApp } from '../../apps/actors/app-values.ts';
 import { isLastGood } from '../../apps/actors/last-good.ts';
 import type { BegunChange } from '../../apps/actors/redefine-app.ts';
@@ -13,6 +12,7 @@ import {
   type WindowGate,
   windowGate,
 } from '../../apps/rules/index.ts';
+import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';
 import { type WindowState, windowLookMs } from './app-windows.ts';
 
@@ -105,7 +105,7 @@ export function noteWindow(
   app: string,
   window: ChangeWindow | null,
   leavesNews: boolean,
-): readonly GroveEvent[] {
+): readonly DeployEvent[] {
   const { store, clock } = ports;
   const notes = pace.of(app);
   const wasWaiting = notes.windowMs !== undefined;

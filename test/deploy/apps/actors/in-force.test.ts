@@ -1,9 +1,10 @@
 /** Whole nodes that configure a small machine: a package, a file, and a service that keeps what it read at its restart. */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { actorOfApp, actuatorName } from '../../../../machines/index.ts';
 import { storedApp } from '../../../../src/deploy/apps/actors/app-values.ts';
 import type { HealthRecords } from '../../../../src/deploy/apps/actors/health-records.ts';
+import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
+import { actuatorName } from '../../../../src/deploy/apps/machine/app-events.ts';
 import { createAppsControl } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';

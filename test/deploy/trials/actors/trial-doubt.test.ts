@@ -1,9 +1,8 @@
 /** A trial is paused when its members or its leader can no longer vouch for it. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { disownTrial } from '../../../../actors/index.ts';
-import { trialName } from '../../../../machines/index.ts';
 import { reviveStore } from '../../../../src/backup/revival.ts';
 import { openDeployStore } from '../../../../src/deploy/store/index.ts';
+import { disownTrial, trialName } from '../../../../src/deploy/trials/actors/trial-state.ts';
 import { problemsOf, rollout } from '../../../actors/test-grove.ts';
 import { createPureSigner } from '../../../support/pure-signer.ts';
 import {

@@ -1,7 +1,7 @@
 /** How a new leader reads a long history for the trials that failed before its term. */
 import { expect, it } from 'vitest';
 import type { PublishRequest } from '../../../../machines/publisher/publisher-events.ts';
-import type { DeployPorts } from '../../../../src/deploy/actors/resources.ts';
+import type { DeployPorts } from '../../../../src/deploy/actors/deploy-ports.ts';
 import {
   failuresKnown,
   scanHistory,

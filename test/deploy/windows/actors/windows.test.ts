@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { actorOfApp } from '../../../../machines/index.ts';
+import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
 import { markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import type { DefinitionVerifier } from '../../../../src/deploy/ports.ts';

@@ -1,0 +1,70 @@
+/**
+ * The table of the children that other layers add to the supervisor: deploying through its extension, and the daemon with `supervise`.
+ *
+ * The supervisor's context has only their names and terms. The rows stay here, so that no context or event holds a part or a secret.
+ */
+import { type AnyActorLogic, type AnyActorRef, enqueueActions } from 'xstate';
+import type { ChildNews, ChildStart, ChildTerms } from '../machines/child-events.ts';
+import { sendFrom } from '../machines/index.ts';
+import type { SupervisorContext } from '../machines/supervisor/supervisor-context.ts';
+import { assert } from '../src/protocol/index.ts';
+import type { Child, Children } from './extension.ts';
+import { actorOfEachSystem } from './per-node.ts';
+
+type Table = Map<string, Child & { readonly logic: AnyActorLogic }>;
+
+/** By `children` of a supervisor's input, because it starts them before it can find the resources of its node. */
+const tables = new WeakMap<object, Table>();
+
+/** Makes the table of one node. Returns `children` for its supervisor's input. */
+export function openTable(children: Children) {
+  const table: Table = new Map();
+  const terms = addRows(table, children);
+  tables.set(terms, table);
+  return terms;
+}
+
+// i[impl daemon.actors]
+/**
+ * Adds children to a running node, for actors that use parts which are made from that node. `close` stops them, so that they can end
+ * before those parts.
+ */
+export function supervise(supervisor: AnyActorRef, rows: Children): { close(): void } {
+  const children = addRows(tableOf(supervisor.getSnapshot().context), rows);
+  sendFrom(supervisor, supervisor, { type: 'children.set', children });
+  const none = Object.fromEntries(Object.keys(children).map((name) => [name, null]));
+  return { close: () => sendFrom(supervisor, supervisor, { type: 'children.set', children: none }) };
+}
+
+/** The supervisor's actions. The casts are needed because the table's actors are not among the children that it declares. */
+export const childActions = {
+  spawnChild: enqueueActions(({ enqueue, context }, { name, ...start }: ChildStart & { name: string }) => {
+    const child = tableOf(context).get(name);
+    assert(child !== undefined, 'the supervisor starts only actors of the table');
+    enqueue.spawnChild(child.logic, { id: name, systemId: name, input: child.input?.(start) ?? {} });
+  }) as never,
+  tellChildren: enqueueActions(({ enqueue, context, system }, news: ChildNews) => {
+    for (const [name, { eventOf }] of tableOf(context)) {
+      const [child, event] = [system.get(name), eventOf?.(news)];
+      if (child !== undefined && event) enqueue.sendTo(child, event);
+    }
+  }) as never,
+};
+
+function addRows(table: Table, rows: Children): SupervisorContext['children'] {
+  const terms: { [name: string]: ChildTerms } = {};
+  for (const [name, row] of Object.entries<Child>(rows)) {
+    const { logic, lifetime = 'always', isVital = false, holdsSecrets = false } = row;
+    if (logic === false) continue;
+    // The wrapper runs the clean-up of a callback actor after a throw, which XState does not.
+    table.set(name, { ...row, logic: 'root' in logic ? logic : actorOfEachSystem(() => logic) });
+    terms[name] = { lifetime, isVital, holdsSecrets };
+  }
+  return terms;
+}
+
+function tableOf({ input }: Partial<SupervisorContext>): Table {
+  const table = input && tables.get(input.children);
+  assert(table !== undefined, 'the input of a supervisor has its children from `openTable`');
+  return table;
+}
