@@ -1,8 +1,16 @@
 /** Carries the dismissal of a loss from the leader to the member that had the loss. See `report-healing.ts`. */
+
+import { declareNote, healingNote } from '../../src/ports/index.ts';
 import { dismissedIn, healingOf, type RelayState } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Reporter } from './reporter.ts';
+
+/** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */
+export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]: string }>(
+  'dismissedLosses',
+  {},
+);
 
 // g[impl healing.dismissed]
 /** The ids for the field `dismissed` of this node's report. */
@@ -22,10 +30,10 @@ export function noteDismissal({ ports: { store }, log }: Needs<'log', 'store'>) 
   return ({ standing, known }: RelayState): boolean =>
     whenStoreFails(
       () => {
-        const { healing } = store.notes();
+        const healing = store.note(healingNote);
         const ids = dismissedIn(known.get(standing?.leaderFingerprint ?? '')?.report ?? {});
         if (!healing || healing.isDismissed || !ids.includes(healing.id)) return false;
-        store.keepNotes({ healing: { ...healing, isDismissed: true } });
+        store.keepNotes(healingNote.of({ ...healing, isDismissed: true }));
         return true;
       },
       (detail) => {

@@ -1,10 +1,11 @@
 /** Reads the notes that a healing leaves in the store, and derives the store's problem codes for reports. */
 import type { GroveFloor, GroveStore } from '../../src/ports/index.ts';
+import { rejoinRouteNote } from '../../src/ports/index.ts';
 import type { StoreCondition } from '../../src/ports/store-care.ts';
 
 /** For a healed member that leaves before it has found its grove. */
 export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
-  const { wayBack: rejoinRoute = null } = store.notes();
+  const rejoinRoute = store.note(rejoinRouteNote);
   if (rejoinRoute === null) return null;
   const { seq: seqMax, line } = rejoinRoute.confirmed;
   return {

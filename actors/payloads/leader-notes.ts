@@ -1,5 +1,7 @@
 /** What a node notes about leaders when it stores a payload: who made the recovery key, where it is, and whether a removed key leads. */
-import type { GroveNotes, GroveStore } from '../../src/ports/index.ts';
+import type { GroveStore, NoteChanges } from '../../src/ports/index.ts';
+import { declareNote } from '../../src/ports/index.ts';
+import type { RemovedLeader } from '../../src/protocol/index.ts';
 import {
   hasUsedRecoveryKey,
   lineOf,
@@ -13,38 +15,42 @@ import {
 import type { Payload } from '../../src/protocol/types.ts';
 import { storedVersions } from './last-listing.ts';
 
+export const removedLeaderNote = declareNote<RemovedLeader | null>('removedLeader', null);
+export const recoveryKeyOriginNote = declareNote<RecoveryKeyOrigin | null>('recoveryKeyOrigin', null);
+export const recoveryKeyPlaceNote = declareNote<RecoveryKeyPlace | null>('recoveryKeyPlace', null);
+
 /** The notes that change when `next` replaces `held`. */
 export function leaderNotes(
   store: GroveStore,
   held: Payload | null,
   next: Payload,
   removesMembers: boolean,
-): GroveNotes {
+): NoteChanges {
   const isKeyNew = next.recovery_key !== undefined && held?.recovery_key === undefined;
   const isKeyUsed = hasUsedRecoveryKey(next) && (held === null || !hasUsedRecoveryKey(held));
-  const ofKey: GroveNotes = {
+  const ofKey: NoteChanges = {
     ...(isKeyNew && {
-      recoveryKeyOrigin: recoveryKeyOrigin(held, next),
-      recoveryKeyPlace: placeOfNewKey(held, next),
+      ...recoveryKeyOriginNote.of(recoveryKeyOrigin(held, next)),
+      ...recoveryKeyPlaceNote.of(placeOfNewKey(held, next)),
     }),
-    ...(isKeyUsed && { recoveryKeyPlace: 'out' }),
+    ...(isKeyUsed && recoveryKeyPlaceNote.of('out')),
   };
   if (held === null || next.terms === undefined || (lineOf(held) === lineOf(next) && !removesMembers))
     return ofKey;
-  const { removedLeader: alarm = null } = store.notes();
+  const alarm = store.note(removedLeaderNote);
   const removedLeader = removedLeaderAfter(held, next, {
     alarm,
     removedAtSeq: (key) => store.formerMembers().find(({ fingerprint }) => fingerprint === key)?.removedAtSeq,
     keyOrigin: () => storedKeyOrigin(store, held),
   });
-  return removedLeader === alarm ? ofKey : { ...ofKey, removedLeader };
+  return removedLeader === alarm ? ofKey : { ...ofKey, ...removedLeaderNote.of(removedLeader) };
 }
 
 /** Null in a grove without a recovery key. */
 export function storedKeyOrigin(store: GroveStore, held: Payload): RecoveryKeyOrigin | null {
   return held.recovery_key === undefined
     ? null
-    : (store.notes().recoveryKeyOrigin ?? recoveryKeyOrigin(...keyInHistory(store, held)));
+    : (store.note(recoveryKeyOriginNote) ?? recoveryKeyOrigin(...keyInHistory(store, held)));
 }
 
 /** The place of the recovery key as far as the history shows it. */

@@ -7,11 +7,17 @@
  * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members speak in that time.
  */
 import { isAhead } from '../../machines/index.ts';
-import type { GroveStore, RollCall } from '../../src/ports/index.ts';
+import type { GroveStore } from '../../src/ports/index.ts';
+import { declareNote } from '../../src/ports/index.ts';
 import { isListed } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import type { Notices } from '../notice-board.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import type { RollCall } from './roll-call.ts';
+import { rollCallNote } from './roll-call.ts';
+
+/** This leader's database is a copy with this version, and no member has greeted it since. */
+export const copiedSeqNote = declareNote<number | null>('copiedSeq', null);
 
 // g[impl leader.restored-alone] g[impl leader.copied]
 /**
@@ -26,16 +32,18 @@ export function aloneAfter(
   const { standing } = notices.supervisor;
   if (standing?.role !== 'leader' || standing.members.length === 1) return null;
   if (greetedMembers(notices).length > 0) return null;
-  const { rollCall, copiedSeq } = store.notes();
+  const rollCall = store.note(rollCallNote);
+  const copiedSeq = store.note(copiedSeqNote);
   if (awaitsGreeting(rollCall) && rollCall.seq === seq) return 'restore';
   return copiedSeq === seq ? 'copy' : null;
 }
 
 /** Ends the guard `holding` for good. A published version needs no such note, because it has a higher number than the backup. */
 export function endHolding(store: GroveStore): void {
-  const { rollCall, copiedSeq } = store.notes();
-  if (awaitsGreeting(rollCall)) store.keepNotes({ rollCall: { ...rollCall, isHoldingOver: true } });
-  if (copiedSeq != null) store.keepNotes({ copiedSeq: null });
+  const rollCall = store.note(rollCallNote);
+  const copiedSeq = store.note(copiedSeqNote);
+  if (awaitsGreeting(rollCall)) store.keepNotes(rollCallNote.of({ ...rollCall, isHoldingOver: true }));
+  if (copiedSeq != null) store.keepNotes(copiedSeqNote.of(null));
 }
 
 /** Returns the function that hears each greeting. The first greeting by any member ends the guard `holding`, also across restarts. */

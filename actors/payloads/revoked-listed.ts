@@ -4,7 +4,8 @@
  * Only a node that held the revocation knows, so it keeps a note, and reports the problem `revoked-listed`. The leader then guards the next
  * secret. A secret that such a member has got since was accepted by an operator, and so ends the matter.
  */
-import type { GroveNotes } from '../../src/ports/index.ts';
+
+import { declareNote } from '../../src/ports/index.ts';
 import {
   allValues,
   guarded,
@@ -16,8 +17,16 @@ import {
 import type { Member, Payload } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 
+interface MembersBack {
+  readonly seq: number;
+  readonly fingerprints: readonly string[];
+}
+
+/** Members that the former grove had revoked, and that this one listed in the version `seq`. */
+export const membersBackNote = declareNote<MembersBack | null>('membersBack', null);
+
 // g[impl membership.back-guarded]
-export function revokedListed({ membersBack }: GroveNotes, payload: Payload): readonly Member[] {
+export function revokedListed(membersBack: MembersBack | null, payload: Payload): readonly Member[] {
   if (membersBack == null) return [];
   const readers = new Set(
     secretsSince(payload, membersBack.seq).flatMap((secret) => meantReaders(payload, secret)),
@@ -31,7 +40,7 @@ export function refuseWhileListed(
   { ports: { store }, reportOf }: Needs<'reportOf', 'store'>,
   before: Payload,
 ): Refused | null {
-  const own = revokedListed(store.notes(), before).map(({ label }) => label);
+  const own = revokedListed(store.note(membersBackNote), before).map(({ label }) => label);
   if (own.length > 0) return guarded('revoked-listed', { who: someOf(own) });
   const knowing = before.members.find(({ fp }) => {
     const report = fp === before.leader_fp ? undefined : reportOf(fp)?.report;

@@ -2,12 +2,16 @@
 import type { EventObject } from 'xstate';
 import type { GroveResume, StoreReopened } from '../../machines/events.ts';
 import type { PeerRow } from '../../src/ports/index.ts';
+import { declareNote, rejoinRouteNote } from '../../src/ports/index.ts';
 import { storedReports } from '../gossip/signed-reports.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { standingOf } from './commit.ts';
 import { lastListing } from './last-listing.ts';
 import { restoreOwnRows } from './own-values.ts';
+
+/** Fingerprints of the members that said, without proof, that this node was removed. */
+export const revocationVoicesNote = declareNote<readonly string[]>('revocationVoices', []);
 
 type StoredNeeds = Needs<'cache' | 'work' | 'reporter', 'store' | 'signer'>;
 
@@ -24,13 +28,13 @@ export function storedGrove(needs: StoredNeeds): Omit<StoreReopened, 'type'> {
     isRevoked && standing?.succession !== undefined ? lastListing(store, signer.fingerprint) : null;
   const { unwritable, healed } = store.care.condition();
   return {
-    rejoinRoute: store.notes().wayBack ?? null,
+    rejoinRoute: store.note(rejoinRouteNote),
     unwritable,
     healed,
     standing,
     revoked: isRevoked,
     companions: listing?.payload.members.map(({ fp }) => fp) ?? [],
-    revocationVoices: store.notes().revocationVoices ?? [],
+    revocationVoices: store.note(revocationVoicesNote),
     book: store.peers().flatMap(knownRow),
     reports: storedReports(ports, reporter),
   };

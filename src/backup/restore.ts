@@ -33,6 +33,7 @@ import {
   withSafePath,
 } from '../files/index.ts';
 import { secretKeyFileName } from '../keys/secret-box/index.ts';
+import { rejoinRouteNote } from '../ports/index.ts';
 import type { Membership } from '../ports/store.ts';
 import { isError } from '../protocol/index.ts';
 import {
@@ -217,7 +218,9 @@ async function isUnused(directory: string): Promise<boolean> {
     const isCopyUnused = await withDatabaseCopy(directory, async (scratch) => {
       const store = openDeployStore({ directory: scratch });
       try {
-        return store.membership() === null && store.notes().wayBack == null && store.apps.appsCount() === 0;
+        return (
+          store.membership() === null && store.note(rejoinRouteNote) == null && store.apps.appsCount() === 0
+        );
       } finally {
         store.close();
       }

@@ -7,11 +7,16 @@
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import { copiedSeqNote } from '../../actors/index.ts';
 import { replaceFileDurably } from '../files/index.ts';
 import type { GroveStore } from '../ports/index.ts';
+import { declareNote } from '../ports/index.ts';
 import { createdMs, errorText } from '../protocol/index.ts';
 import type { NodeLog } from './log.ts';
 import type { OpenParts } from './open-parts.ts';
+
+/** When the file `copy-mark` was made, at the last start with this database. */
+const copyMarkNote = declareNote<string | undefined>('copyMark', undefined);
 
 // g[impl leader.copied]
 export function watchForCopies(dataDir: string, store: GroveStore, log: NodeLog, opened: OpenParts): void {
@@ -29,17 +34,17 @@ export function watchForCopies(dataDir: string, store: GroveStore, log: NodeLog,
 
 function noteCopy(dataDir: string, store: GroveStore): void {
   const path = join(dataDir, 'copy-mark');
-  const [{ copyMark }, held] = [store.notes(), store.inForce()];
+  const [copyMark, held] = [store.note(copyMarkNote), store.inForce()];
   if (held !== null && store.membership()?.role === 'leader') {
     // A database without the note is a copy if its file is younger than its version, whose date has whole seconds.
     const isCopy =
       copyMark === undefined
         ? statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(held.payload) + 1_000
         : copyMark !== birthOf(path);
-    if (isCopy) store.keepNotes({ copiedSeq: held.payload.seq });
+    if (isCopy) store.keepNotes(copiedSeqNote.of(held.payload.seq));
   }
   replaceFileDurably(path, new Uint8Array(), 0o600);
-  store.keepNotes({ copyMark: birthOf(path) });
+  store.keepNotes(copyMarkNote.of(birthOf(path)));
 }
 
 /** Some file systems know only the time of the last change. */

@@ -5,6 +5,7 @@ import {
   type Children,
   callbackActor,
   type GroveSystem,
+  membersBackNote,
   revokedListed,
   supervise,
   whenStoreFails,
@@ -14,6 +15,7 @@ import type { DeployNodeStore } from '../deploy/store/index.ts';
 import type { DeploySystem } from '../deploy/system.ts';
 import type { NodeControl, Problem } from '../operator/index.ts';
 import type { Clock, Signer } from '../ports/index.ts';
+import { rejoinRouteNote } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import { definitionsActor } from './definitions-actor.ts';
@@ -59,7 +61,7 @@ export function daemonActors(
 ): Children<ActorRow> {
   const { system, control, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
   const refused = typeof joinRefused === 'function' ? apart(joinRefused) : undefined;
-  const isHealed = () => store.notes().wayBack != null;
+  const isHealed = () => store.note(rejoinRouteNote) != null;
   const ofForeignToken = foreignTokenProblems(join, store);
   const { supervisor } = system;
   const disks = new DiskWatch(parts.dataDir, store);
@@ -77,9 +79,9 @@ export function daemonActors(
     revokedListed: {
       logic: false,
       problems: () => {
-        const notes = store.notes();
-        const held = notes.membersBack && control.version();
-        const labels = held?.ok ? revokedListed(notes, held.value).map(({ label }) => label) : [];
+        const back = store.note(membersBackNote);
+        const held = back && control.version();
+        const labels = held?.ok ? revokedListed(back, held.value).map(({ label }) => label) : [];
         return labels.length === 0 ? [] : [problemOf('revoked-listed', labels)];
       },
     },

@@ -8,6 +8,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFileDurably } from '../files/index.ts';
 import { hasIpv6, listenEverywhereFileName } from '../operator/index.ts';
+import { rejoinRouteNote } from '../ports/index.ts';
 import { type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
 import type { HealingStore, StoredRecord } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
@@ -92,7 +93,7 @@ export function restoreListening(
   if (record?.node.is !== 'member' || !record.machine.listensEverywhere) return false;
   const { healed, unwritable } = keeping.condition();
   // A copy in memory does not count as healed, but has its rejoin route.
-  const heals = unwritable === null ? healed !== null : keeping.store.notes().wayBack != null;
+  const heals = unwritable === null ? healed !== null : keeping.store.note(rejoinRouteNote) != null;
   if (!heals) return false;
   const path = join(dataDir, listenEverywhereFileName);
   try {

@@ -6,6 +6,7 @@ import { type DeployNodeStore, openDeployStore } from '../deploy/store/index.ts'
 import { inDataDirectory, isRoot } from '../files/index.ts';
 import { tokenFileName } from '../inspector/index.ts';
 import { isService, localKeyFileName } from '../operator/index.ts';
+import { rejoinRouteNote } from '../ports/index.ts';
 import {
   databaseFiles,
   deleteDamagedCopies,
@@ -74,7 +75,7 @@ function replaceKeys(dataDir: string): readonly string[] {
 function leaveGrove(store: DeployNodeStore, dataDir: string): boolean {
   const membership = store.membership();
   if (membership === null) {
-    const rejoinRoute = store.notes().wayBack;
+    const rejoinRoute = store.note(rejoinRouteNote);
     if (rejoinRoute != null)
       store.leave({ groveId: rejoinRoute.groveId, leaderFingerprint: rejoinRoute.beginner, seqMax: 1 });
     return rejoinRoute != null;

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { keyPlaceInHistory, storedKeyOrigin } from '../../actors/index.ts';
+import { keyPlaceInHistory, recoveryKeyPlaceNote, storedKeyOrigin } from '../../actors/index.ts';
 import type { NodeLog } from '../daemon/log.ts';
 import { createFileDurably, isCode, syncDirectory, writeReason } from '../files/index.ts';
 import {
@@ -49,7 +49,7 @@ export function recoveryKeyControl(parts: ControlSources): RecoveryKeyControl {
     forget: () => {
       const kept = keptRecoveryKey(parts);
       // The note comes first: after a crash in between, the file alone keeps the problem.
-      parts.store.keepNotes({ recoveryKeyPlace: 'out' });
+      parts.store.keepNotes(recoveryKeyPlaceNote.of('out'));
       parts.system.reportFacts();
       if (kept === null) return;
       rmSync(kept.path);
@@ -90,14 +90,14 @@ export function noteEarlierKeyPlace(parts: ControlSources, log: NodeLog): void {
 function noteKeyPlaceOnce(parts: ControlSources): void {
   const { store, ownFingerprint } = parts;
   const payload = currentPayload(parts);
-  if (payload?.recovery_key === undefined || store.notes().recoveryKeyPlace != null) return;
+  if (payload?.recovery_key === undefined || store.note(recoveryKeyPlaceNote) != null) return;
   const isHere = keptRecoveryKey(parts) !== null;
   const place = isHere ? { keeper: ownFingerprint } : keyPlaceInHistory(store, payload);
   const methods = store.audit(auditLinesRead).map(({ method }) => method);
   const isOwn = typeof place === 'object' && place.keeper === ownFingerprint;
   const hasLeft =
     methods.includes('/grove/recovery-key/forget') || (isOwn && !isHere && !methods.includes('restore'));
-  store.keepNotes({ recoveryKeyPlace: hasLeft ? 'out' : place });
+  store.keepNotes(recoveryKeyPlaceNote.of(hasLeft ? 'out' : place));
   parts.system.reportFacts();
 }
 

@@ -1,12 +1,12 @@
 /** The seams between the actors and the world: one interface a file, implemented by the daemon and by the simulation. */
 export type * from './clock.ts';
 export type * from './enrolment-store.ts';
-export type * from './grove-notes.ts';
 export type * from './host.ts';
+export * from './notes.ts';
 export type * from './random.ts';
 export type * from './replaced-store.ts';
 export type * from './secret-box.ts';
 export type * from './signer.ts';
 export type * from './store.ts';
-export type * from './store-care.ts';
+export * from './store-care.ts';
 export type * from './transport.ts';

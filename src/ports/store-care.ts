@@ -1,26 +1,17 @@
 /** The part of the store that looks after its own files, and what a member knows after it has healed. */
-import type { RecordedApp } from '../deploy/apps/ports/app-record.ts';
 import type { RejoinRoute } from '../protocol/joining/rejoin-route.ts';
 import type { Healing } from '../protocol/reports/report-healing.ts';
+import { declareNote } from './notes.ts';
 
 export type { Healing, RejoinRoute };
 
-/** The notes that a healing leaves. Absent and null are the same. */
-export interface HealingNotes {
-  /** The number of the newest record that was made from this database. */
-  readonly recordSerial?: number;
-  /** Set until the node has the confirmed version again. */
-  readonly wayBack?: RejoinRoute | null;
-  /** Apps that wait for their definition: signed ones, and local ones of a record of 0.4.0. */
-  readonly lostApps?: readonly RecordedApp[] | null;
-  /** The apps that had an unconfirmed change, until it is undone or the app is back. */
-  readonly unconfirmedApps?: readonly RecordedApp[] | null;
-  readonly healing?: Healing | null;
-  /** On the leader: when it found that its database had lost writes, and the id for `dismiss`. */
-  readonly lostWrites?: Pick<Healing, 'at' | 'id'> | null;
-  /** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */
-  readonly dismissedLosses?: { readonly [fingerprint: string]: string };
-}
+/** The number of the newest record that was made from this database. */
+export const recordSerialNote = declareNote<number | undefined>('recordSerial', undefined);
+/** Set until the node has the confirmed version again. */
+export const rejoinRouteNote = declareNote<RejoinRoute | null>('wayBack', null);
+export const healingNote = declareNote<Healing | null>('healing', null);
+/** On the leader: when it found that its database had lost writes, and the id for `dismiss`. */
+export const lostWritesNote = declareNote<Pick<Healing, 'at' | 'id'> | null>('lostWrites', null);
 
 export interface StoreCondition {
   readonly disk: 'full' | 'read-only' | null;

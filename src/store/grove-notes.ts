@@ -2,7 +2,7 @@
  * `grove_notes`: what this node has seen of its grove, by name. `grove_former_labels`: the labels that no token gives out.
  * `grove_chosen_labels`: the labels that an admin gave to a key.
  */
-import type { GroveNotes, NotesStore } from '../ports/grove-notes.ts';
+import type { Note, NoteChanges, NotesStore } from '../ports/notes.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { parseJson } from './encoding.ts';
@@ -11,20 +11,21 @@ import { type Writes, write } from './write-needs.ts';
 /** Enough to replace every machine of a full grove thirty times. */
 const formerLabelsMax = 65_536;
 
+type NoteRow = { readonly name: string; readonly json: string };
+
 export interface NotesTable
   extends Omit<NotesStore, 'keepNotes' | 'chooseLabel'>,
     Writes<'keepNotes' | 'chooseLabel'> {
   /** These four are parts of the caller's transaction. */
-  put(notes: GroveNotes): void;
+  put(notes: NoteChanges): void;
   putLabels(labels: readonly string[]): void;
   clear(): void;
   clearLabels(): void;
 }
 
 export function notesTable(connection: Connection, damage: DamageReport): NotesTable {
-  const select = connection.prepare<{ readonly name: string; readonly json: string }>(
-    'SELECT name, json FROM grove_notes',
-  );
+  const select = connection.prepare<NoteRow>('SELECT name, json FROM grove_notes');
+  const selectOne = connection.prepare<NoteRow>('SELECT name, json FROM grove_notes WHERE name = ?');
   const replace = connection.prepare('INSERT OR REPLACE INTO grove_notes (name, json) VALUES (?, ?)');
   const clear = connection.prepare('DELETE FROM grove_notes');
   const selectLabels = connection.prepare<{ readonly label: string }>(
@@ -45,20 +46,21 @@ export function notesTable(connection: Connection, damage: DamageReport): NotesT
     `DELETE FROM grove_chosen_labels WHERE id <= (SELECT max(id) FROM grove_chosen_labels) - ${formerLabelsMax}`,
   );
   const clearChosen = connection.prepare('DELETE FROM grove_chosen_labels');
-  const put = (notes: GroveNotes) => {
-    for (const [name, note] of Object.entries(notes)) replace.run(name, JSON.stringify(note));
+  /** Until that is known, each read takes all rows, so that the damage report has those of every feature. */
+  let areAllReadable = false;
+  const put = (notes: NoteChanges) => {
+    for (const [name, { json }] of Object.entries(notes)) replace.run(name, json);
   };
 
   return {
-    notes: () =>
-      Object.fromEntries(
-        damage.readable(
-          'grove_notes',
-          select.all(),
-          ({ name }) => name,
-          ({ name, json }) => [name, parseJson(json, connection.path)],
-        ),
-      ),
+    note: <Value>({ key, absent }: Note<Value>) => {
+      const rows = areAllReadable ? selectOne.all(key) : select.all();
+      const read = ({ name, json }: NoteRow) =>
+        [name, parseJson<Value | null>(json, connection.path)] as const;
+      const notes = new Map(damage.readable('grove_notes', rows, ({ name }) => name, read));
+      areAllReadable = notes.size === rows.length;
+      return notes.get(key) ?? absent;
+    },
     formerLabels: () => selectLabels.all().map(({ label }) => label),
     labelChosenFor: (label) => selectChosen.get(label.toLowerCase())?.fingerprint ?? null,
     chooseLabel: write('plain', (label, fingerprint) =>
@@ -67,7 +69,7 @@ export function notesTable(connection: Connection, damage: DamageReport): NotesT
         pruneChosen.run();
       }),
     ),
-    keepNotes: write('plain', (notes) => connection.write(() => put(notes))),
+    keepNotes: write('plain', (...changes) => connection.write(() => changes.forEach(put))),
     put,
     putLabels: (labels) => {
       for (const label of labels) insertLabel.run(label);

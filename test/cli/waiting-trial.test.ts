@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
+import { trialsNote } from '../../src/deploy/trials/ports/trial-notes.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { ctl } from './ctl.ts';
@@ -326,7 +327,7 @@ describe('a trial that no member has begun', () => {
       unset: [],
     });
     node.grove.advance(90_000);
-    expect([held()?.trial?.id, heir.param('release'), heir.store.notes().trials?.failed]).toEqual([
+    expect([held()?.trial?.id, heir.param('release'), heir.store.note(trialsNote)?.failed]).toEqual([
       id,
       '1',
       [],

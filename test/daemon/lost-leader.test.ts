@@ -4,6 +4,8 @@ import { chmodSync, cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { relayStateOf } from '../../actors/index.ts';
+import { recoveryKeyPlaceNote } from '../../actors/payloads/leader-notes.ts';
+import { revocationVoicesNote } from '../../actors/payloads/stored-grove.ts';
 import { openStore } from '../../src/store/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
@@ -77,7 +79,7 @@ describe('a recovery key that `standby add` made', () => {
     if (isOut) await office.run('recovery-key', 'create', stick);
     const upgraded = async (node: OperatedNode) => {
       const store = openStore({ directory: node.dataDir });
-      store.keepNotes({ recoveryKeyPlace: null });
+      store.keepNotes(recoveryKeyPlaceNote.of(null));
       store.close();
       return restarted(node);
     };
@@ -245,7 +247,7 @@ it('`status` and a dry run say that a leader refuses changes because it was told
   const [former, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   await Promise.all([former.close(), site.close()]);
   const store = openStore({ directory: former.dataDir });
-  store.keepNotes({ revocationVoices: [site.fingerprint] });
+  store.keepNotes(revocationVoicesNote.of([site.fingerprint]));
   store.close();
   const office = await restarted(former);
 

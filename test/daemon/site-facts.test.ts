@@ -4,11 +4,11 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { release } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { DiskWatch, isLow } from '../../src/daemon/disk-watch.ts';
+import { DiskWatch, isLow, lowDisksNote } from '../../src/daemon/disk-watch.ts';
 import { isReadOnly } from '../../src/files/index.ts';
 import { knownReports } from '../../src/operator/grove-view.ts';
-import type { GroveNotes } from '../../src/ports/index.ts';
 import { siteFactsOf } from '../../src/protocol/index.ts';
+import { openStore } from '../../src/store/index.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { leaderAndSite, soon } from './healing/site.ts';
 import { groveOf, type OperatedNode } from './secret-nodes.ts';
@@ -99,10 +99,11 @@ it.each([
 
 it('a low disk is remembered until it is seen with room', () => {
   const [present, absent] = [temporaryDirectory(), join(temporaryDirectory(), 'absent')];
-  const notes: GroveNotes = { lowDisks: [present, absent] };
-  const store = { notes: () => notes, keepNotes: (kept: GroveNotes) => Object.assign(notes, kept) };
+  const store = openStore({ directory: ':memory:' });
+  store.keepNotes(lowDisksNote.of([present, absent]));
   expect(new DiskWatch(absent, store).problems()).toMatchObject([{ code: 'disk-low' }]);
-  expect([new DiskWatch(present, store).problems(), notes]).toEqual([[], { lowDisks: [] }]);
+  expect([new DiskWatch(present, store).problems(), store.note(lowDisksNote)]).toEqual([[], []]);
+  store.close();
 });
 
 it("a read-only file system does not count, and one that only the node's sandbox mounts so does", () => {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { appsIn, shortHashOf } from '../../src/deploy/apps/store/recorded-apps.ts';
 import { type DeployNodeStore, deployStoreExtension } from '../../src/deploy/store/index.ts';
+import { rejoinRouteNote } from '../../src/ports/index.ts';
 import type { StoreExtension } from '../../src/store/extension.ts';
 import { HealingStore, type NodeStore, openStore, readRecord } from '../../src/store/index.ts';
 import { appOf } from '../deploy/apps/actors/app-fixture.ts';
@@ -47,7 +48,10 @@ it('heals without an extension', async () => {
     store.operatorKeys.authorise({ fingerprint: 'a'.repeat(64), label: 'desk' });
   });
   rmSync(join(directory, 'grove.db'));
-  const healed = await run({ directory }, (store) => [store.notes().wayBack, store.operatorKeys.list()]);
+  const healed = await run({ directory }, (store) => [
+    store.note(rejoinRouteNote),
+    store.operatorKeys.list(),
+  ]);
   expect(healed).toMatchObject([{ confirmed: { seq: 1 } }, [{ label: 'desk' }]]);
   expect(await run({ directory, extension: deployStoreExtension }, ({ apps }) => apps.apps())).toEqual([]);
 });

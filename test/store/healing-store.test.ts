@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { deployStoreExtension, openDeployStore } from '../../src/deploy/store/index.ts';
+import { healingNote, recordSerialNote, rejoinRouteNote } from '../../src/ports/index.ts';
 import { payloadView } from '../../src/protocol/index.ts';
 import { Connection } from '../../src/store/database.ts';
 import { salvage } from '../../src/store/healing/salvage.ts';
@@ -39,7 +40,7 @@ async function runningMember() {
   store.commitPayloadUnflushed(payloadCommit(1));
   const machine = () => ({ key: 'a key', listensEverywhere: false });
   await keeping.keepRecord(machine);
-  const serial = () => store.notes().recordSerial ?? 0;
+  const serial = () => store.note(recordSerialNote) ?? 0;
   /** Lets the time pass, and each write of the record end. */
   async function pass(ms: number): Promise<void> {
     for (let passedMs = 0; passedMs < ms; passedMs += 100) {
@@ -123,7 +124,10 @@ it('damage that no call meets is found within a day, and a damaged copy of the r
   time.advance(dayMs / 2 + 600_000);
   expect(news).toContain('reopen-due');
   store.care.reopen();
-  expect(store.notes()).toMatchObject({ wayBack: { confirmed: { seq: 1 } }, healing: { lost: [] } });
+  expect([store.note(rejoinRouteNote), store.note(healingNote)]).toMatchObject([
+    { confirmed: { seq: 1 } },
+    { lost: [] },
+  ]);
 });
 
 // g[verify healing.record]
@@ -134,7 +138,7 @@ it('local apps outlive their database, and one that is removed later is no loss'
   await loseDatabase();
   expect(store.apps.apps().map(({ definition }) => definition)).toEqual([appOf('mail'), appOf('web')]);
   store.apps.removeApp('web');
-  expect(store.notes().healing?.lost).toEqual([]);
+  expect(store.note(healingNote)?.lost).toEqual([]);
 });
 
 // g[verify healing.set-aside]

@@ -5,6 +5,7 @@ import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type DeployNodeStore, deployStoreExtension, openDeployStore } from '../../src/deploy/store/index.ts';
 import { createNodeSigner, createVerifier } from '../../src/keys/index.ts';
+import { rejoinRouteNote } from '../../src/ports/index.ts';
 import { signPayload } from '../../src/protocol/index.ts';
 import type { Param } from '../../src/protocol/types.ts';
 import { recordOf } from '../../src/store/healing/node-record.ts';
@@ -83,7 +84,7 @@ describe('a stored grove that the disk damaged', () => {
         at: '2026-05-07T12:00:00Z',
         verify: createVerifier(),
       });
-      const { wayBack } = store.notes();
+      const wayBack = store.note(rejoinRouteNote);
       store.close();
       lock?.release();
       expect([healed, wayBack?.confirmed.seq]).toEqual(['the database has lost its newest writes', 4]);

@@ -2,7 +2,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nanoid } from 'nanoid';
-import { foundingWork, joinInstead, type SettledRequest } from '../../../actors/index.ts';
+import { foundingWork, joinInstead, membersBackNote, type SettledRequest } from '../../../actors/index.ts';
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
 import { rolloutOf } from '../../deploy/rollouts/methods/rollout.ts';
@@ -78,7 +78,9 @@ function noteMembersBack(
 ): void {
   const seq = currentPayload(parts)?.seq;
   if (seq === undefined || back.length === 0) return;
-  parts.store.keepNotes({ membersBack: { seq, fingerprints: back.map(({ fingerprint }) => fingerprint) } });
+  parts.store.keepNotes(
+    membersBackNote.of({ seq, fingerprints: back.map(({ fingerprint }) => fingerprint) }),
+  );
   parts.system.reportFacts();
 }
 

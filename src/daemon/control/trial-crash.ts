@@ -4,6 +4,7 @@ import { setbacksMax, watchedWave } from '../../deploy/rules.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { DeploySystem } from '../../deploy/system.ts';
 import { trialName } from '../../deploy/trials/actors/trial-state.ts';
+import { trialsNote } from '../../deploy/trials/ports/trial-notes.ts';
 import type { StartHold } from '../library/start-wait.ts';
 
 export function holdAfterCrash(system: DeploySystem, store: DeployNodeStore): StartHold {
@@ -20,7 +21,7 @@ function reportsCrash({ standing, reporter, supervisor }: DeploySystem, store: D
   if (trial === undefined || (reporter.crashSeq ?? 0) < trial.id || reporter.ownTrial() === null)
     return false;
   const setbacks = whenStoreFails(
-    () => watchedWave(store.notes().trials, trial)?.setbacks ?? [],
+    () => watchedWave(store.note(trialsNote), trial)?.setbacks ?? [],
     () => [],
   );
   const ownBoot = supervisor.getSnapshot().context.input.boot;

@@ -7,7 +7,7 @@ import { graceSecondsDefault } from '../../deploy/rules.ts';
 import { hashOf } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
-import { type DeskParts, NewsDesk, storedNotes } from './news-desk.ts';
+import { type DeskParts, NewsDesk, notifierNote, storedNotes } from './news-desk.ts';
 import type { NewsLooked, PostEnded } from './notifier-machine.ts';
 import { notifierDelays, notifierMachine } from './notifier-machine.ts';
 import { postMessage } from './post-message.ts';
@@ -73,7 +73,7 @@ export function notifierProblems(
 function forgetReceiver({ store, log }: DeskParts): void {
   if (storedNotes(store) === null) return;
   whenStoreFails(
-    () => store.keepNotes({ notifier: null }),
+    () => store.keepNotes(notifierNote.of(null)),
     (detail) => log.warn({ detail }, 'the notes of the notifier could not be removed'),
   );
 }

@@ -1,5 +1,6 @@
 /** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
 
+import { recoveryKeyPlaceNote, removedLeaderNote } from '../../../actors/index.ts';
 import { currentPayload } from '../../operator/grove-view.ts';
 import type { Problem } from '../../operator/index.ts';
 import { keptRecoveryKey } from '../../operator/kept-recovery-key.ts';
@@ -27,7 +28,7 @@ function keyOnNode(parts: ControlSources, leads: boolean): readonly Problem[] {
   const kept = keptRecoveryKey(parts);
   if (kept !== null) return [problemOf('recovery-key-on-node', { path: kept.path })];
   const payload = currentPayload(parts);
-  const place = leads && payload?.recovery_key !== undefined ? parts.store.notes().recoveryKeyPlace : null;
+  const place = leads && payload?.recovery_key !== undefined ? parts.store.note(recoveryKeyPlaceNote) : null;
   if (payload === null || typeof place !== 'object' || place === null) return [];
   const { keeper } = place;
   const label = payload.members.find(({ fp }) => fp === keeper)?.label ?? shortFingerprint(keeper);
@@ -53,7 +54,7 @@ function removedKeys(parts: ControlSources): readonly Problem[] {
 
 // g[impl removal.key-leads]
 function removedLeader({ store }: ControlSources): readonly Problem[] {
-  const { removedLeader: alarm } = store.notes();
+  const alarm = store.note(removedLeaderNote);
   if (alarm == null) return [];
   const { fingerprint, label, removedAtSeq: seq, ...how } = alarm;
   return [problemOf('removed-key-leads', { name: label ?? shortFingerprint(fingerprint), seq, ...how })];

@@ -1,8 +1,11 @@
 /** What a disk has done to this node or to a member, and the leader's dismissal of a member's loss. */
+
+import { dismissedLossesNote } from '../../../actors/index.ts';
 import { openHealing } from '../../deploy/apps/actors/healed-apps.ts';
 import { currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Problem, ResultOf } from '../../operator/index.ts';
 import type { ControlSources } from '../../operator/node-view.ts';
+import { lostWritesNote } from '../../ports/index.ts';
 import {
   describeLostParts,
   healingOf,
@@ -51,7 +54,8 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
     if (own === null || !isRecent(own)) return problems;
     return [...problems, problemOf('store-healed', factsOf({ ...own, lostCount: own.lost.length }), null)];
   }
-  const { dismissedLosses: dismissed = {}, lostWrites } = store.notes();
+  const dismissed = store.note(dismissedLossesNote);
+  const lostWrites = store.note(lostWritesNote);
   // g[impl healing.lost-writes]
   if (lostWrites != null) problems.push(problemOf('writes-lost', lostWrites));
   const unrecording = membersWithoutRecord(parts);
@@ -105,17 +109,19 @@ function healedMembers(parts: ControlSources) {
 export function dismissLoss(parts: ControlSources, id: string): ResultOf<'/grove/undone/dismiss'> | null {
   const { system, store } = parts;
   const seq = system.standing?.version.seq ?? 0;
-  if (store.notes().lostWrites?.id === id) {
-    store.keepNotes({ lostWrites: null });
+  if (store.note(lostWritesNote)?.id === id) {
+    store.keepNotes(lostWritesNote.of(null));
     const own = currentPayload(parts)?.members.find(({ fp }) => fp === parts.ownFingerprint);
     return { seq, hash: id, dismissed: true, member: own?.label ?? 'this node' };
   }
   const healed = system.standing?.role === 'leader' ? healedMembers(parts) : [];
   const member = healed.find(({ healing }) => healing.id === id);
   if (member === undefined) return null;
-  const before = store.notes().dismissedLosses ?? {};
+  const before = store.note(dismissedLossesNote);
   const seen = healed.filter((one) => one === member || before[one.fp] === one.healing.id);
-  store.keepNotes({ dismissedLosses: Object.fromEntries(seen.map(({ fp, healing }) => [fp, healing.id])) });
+  store.keepNotes(
+    dismissedLossesNote.of(Object.fromEntries(seen.map(({ fp, healing }) => [fp, healing.id]))),
+  );
   system.reportFacts();
   return {
     seq,

@@ -2,6 +2,7 @@
 import type { OpenDatabase, StoreExtension } from '../../store/extension.ts';
 import { type NodeStore, type OpenStoreOptions, openStore } from '../../store/open-store.ts';
 import { reads } from '../../store/write-needs.ts';
+import { lostAppsNote } from '../apps/ports/app-record.ts';
 import { retriesWriter } from '../apps/store/app-safety.ts';
 import { appsTable } from '../apps/store/apps.ts';
 import { assignedTexts } from '../apps/store/assignments.ts';
@@ -19,7 +20,7 @@ export type DeployNodeStore = NodeStore & DeployTables;
 
 export const deployStoreExtension: StoreExtension<DeployTables> = {
   open: openTables,
-  record: (store, own) => withApps(own, store.apps, store.notes().lostApps ?? []),
+  record: (store, own) => withApps(own, store.apps, store.note(lostAppsNote) ?? []),
   decisionsIn,
   restore: healApps,
   findLost,

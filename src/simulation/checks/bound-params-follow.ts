@@ -5,6 +5,7 @@
  */
 
 import type { AppRow, MappingRow } from '../../deploy/ports.ts';
+import { rejoinRouteNote } from '../../ports/index.ts';
 import { isWrongValue } from '../plan/app-instructions.ts';
 import { serviceApp } from '../plan/service-instructions.ts';
 import type { ParamValues } from '../world/programs.ts';
@@ -38,7 +39,7 @@ export function appsBehind(world: World): readonly SimulatedNode[] {
 
 function firstStray(node: SimulatedNode): string | null {
   // A healed node keeps its values until it has a version again.
-  if (node.store.apps.groveId() === null && node.store.notes().wayBack != null) return null;
+  if (node.store.apps.groveId() === null && node.store.note(rejoinRouteNote) != null) return null;
   for (const mapping of node.store.apps.mappings()) {
     if (mapping.pendingSeq !== null || mapping.misfit !== null) continue;
     // The mapping is older than this grove, and this grove does not have the param.

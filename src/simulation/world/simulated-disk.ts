@@ -76,7 +76,7 @@ export function diskOf(store: DeployNodeStore, around: DiskConditions): GroveSto
     savePeers: relaxed(store.savePeers),
     park: writing(store.park),
     noteReplaced: writing(store.noteReplaced),
-    ...(store.keepNotes && { keepNotes: writing(store.keepNotes) }),
+    keepNotes: writing(store.keepNotes),
     keepForkEvidence: writing(store.keepForkEvidence),
     refuse: relaxed(store.refuse),
     appendEvents: relaxed(store.appendEvents),

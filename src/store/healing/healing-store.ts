@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { dropPageCache } from '../../files/index.ts';
 import type { Clock } from '../../ports/clock.ts';
+import { healingNote } from '../../ports/index.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import type { StoreCare, StoreCondition, StoreNews } from '../../ports/store-care.ts';
 import { backOffMs, errorText, formatTimestamp } from '../../protocol/index.ts';
@@ -309,7 +310,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     this.#releasePages();
     this.#guarded(() => {
       this.#reserve.giveUp();
-      if (!hasOpenLoss(this.#opened.store.notes().healing)) deleteDamagedCopies(this.#options.directory);
+      if (!hasOpenLoss(this.#opened.store.note(healingNote))) deleteDamagedCopies(this.#options.directory);
     });
     this.#lookSoon();
   }

@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { healingNote, lostWritesNote, recordSerialNote } from '../../ports/index.ts';
 import type { StoreCondition } from '../../ports/store-care.ts';
 import { isError } from '../../protocol/index.ts';
 import { Connection } from '../database.ts';
@@ -131,7 +132,7 @@ function repairLostWrites(store: NodeStore, record: StoredRecord, isLogLost: boo
   const { node } = record;
   const isBehind = hasLocalState(node) && node.is === 'leader' && hasFallenBack(store, record);
   if (isBehind || isLogLost)
-    store.keepNotes({ lostWrites: { at, id: incidentId({ at, salt: randomUUID() }) } });
+    store.keepNotes(lostWritesNote.of({ at, id: incidentId({ at, salt: randomUUID() }) }));
   if (isBehind) restoreLeader(store, node, at);
 }
 
@@ -222,7 +223,7 @@ function hasFallenBack(
   store: NodeStore,
   { serial, isClosed }: Pick<StoredRecord, 'serial' | 'isClosed'>,
 ): boolean {
-  return !isClosed && (store.notes().recordSerial ?? serial) < serial;
+  return !isClosed && (store.note(recordSerialNote) ?? serial) < serial;
 }
 
 function closingOnError<Result>(store: NodeStore, step: () => Result): Result {
@@ -269,7 +270,7 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
       : openSound(() => withRowsRead(open(image)), opening);
   const store = 'cause' in found ? open(healed(opening, found.cause)) : found;
   // Nothing is healed or lost: the database on the disk may be sound.
-  if (store !== found) store.keepNotes({ healing: opening.record.healing });
+  if (store !== found) store.keepNotes(healingNote.of(opening.record.healing));
   const refuse = (): never => {
     throw error;
   };

@@ -12,6 +12,7 @@
  */
 
 import type { Clock } from '../../ports/clock.ts';
+import { recordSerialNote } from '../../ports/index.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import { backOffMs } from '../../protocol/index.ts';
 import type { StoreExtension } from '../extension.ts';
@@ -87,7 +88,7 @@ export class RecordKeeper {
     const hasFailed = this.failure !== null;
     this.failure = null;
     return this.#inTurn(async () => {
-      const serial = this.#parts.store()?.notes().recordSerial;
+      const serial = this.#parts.store()?.note(recordSerialNote);
       const copies = readRecords(this.#parts.directory);
       const [first] = copies;
       const isSound = first && copies.every((copy) => copy && copy.serial === serial && !copy.isClosed);

@@ -1,4 +1,6 @@
 /** What the record and the healing need of a database, beyond the port of the store. */
+
+import { recordSerialNote } from '../../ports/index.ts';
 import type { GroveFloor } from '../../ports/store.ts';
 import type { GroveTables } from '../commit-payload.ts';
 import type { Connection } from '../database.ts';
@@ -27,9 +29,9 @@ export function recordingOf(connection: Connection, { membership, floors, notes 
     machineId: () => machine.get()?.id ?? null,
     changes: () => changes.get()?.count ?? 0,
     raiseSerial: (recorded) => {
-      const stored = notes.notes().recordSerial;
+      const stored = notes.note(recordSerialNote);
       const recordSerial = Math.max(recorded, stored ?? 0) + 1;
-      connection.writeUnflushed(() => notes.put({ recordSerial }));
+      connection.writeUnflushed(() => notes.put(recordSerialNote.of(recordSerial)));
       // A database without a number counts as one from a release without records, so the first number must outlive the log.
       if (stored === undefined) connection.pragma('wal_checkpoint(PASSIVE)');
       return recordSerial;

@@ -7,11 +7,12 @@
 
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
-import type { FirstGreeting } from '../../../ports/grove-notes.ts';
 import type { GroveStore } from '../../../ports/index.ts';
 import { parseTimestamp, payloadView } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow } from '../../ports.ts';
+import type { FirstGreeting } from '../ports/restore-notes.ts';
+import { restoreNote } from '../ports/restore-notes.ts';
 
 /** The clocks of the leader and a member may differ by this much on an ordinary day. */
 const skewMs = 5 * 60_000;
@@ -36,14 +37,14 @@ export function awaitsPeer(store: GroveStore, row: AppRow): boolean {
 export function noteStarted(store: GroveStore, row: AppRow): void {
   const restore = row.restored && awaitedRestore(store, row);
   if (restore != null)
-    store.keepNotes({
-      restore: { ...restore, startedApps: [...(restore.startedApps ?? []), row.definition.name] },
-    });
+    store.keepNotes(
+      restoreNote.of({ ...restore, startedApps: [...(restore.startedApps ?? []), row.definition.name] }),
+    );
 }
 
 /** Null if the app has no reason to wait for a newer version. */
 function awaitedRestore(store: GroveStore, { definition }: AppRow) {
-  const { restore } = store.notes();
+  const restore = store.note(restoreNote);
   const hasPeers = (store.inForce()?.payload.members.length ?? 0) > 1;
   return restore != null && hasPeers && !restore.startedApps?.includes(definition.name) ? restore : null;
 }
@@ -77,9 +78,9 @@ export class Absence {
         const held = store.inForce()?.payload;
         if (earlier !== undefined && seq <= (held?.seq ?? 0)) return;
         const greeting = { seq, isLeader: fingerprint === held?.leader_fp, atMs: clock.now() };
-        const { restore } = store.notes();
+        const restore = store.note(restoreNote);
         if (restore != null && restore.greeting?.atMs === earlier?.atMs)
-          store.keepNotes({ restore: { ...restore, greeting } });
+          store.keepNotes(restoreNote.of({ ...restore, greeting }));
         this.#greeting = greeting;
       },
       (detail) => this.#log.warn('the first greeting after the start could not be noted', { detail }),
@@ -119,7 +120,7 @@ export class Absence {
    */
   mayHaveRun(seq: number, opensMs: () => number): boolean {
     const { store } = this.#ports;
-    const { restore } = store.notes();
+    const restore = store.note(restoreNote);
     if (restore == null || restore.hasRecord) return false;
     const isDatedEarlier = () => {
       if (!this.#isRecent(restore.greeting)) return false;

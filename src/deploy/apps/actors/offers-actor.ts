@@ -11,6 +11,7 @@ import { formatTimestamp } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { AppRow, AssignedText, Assignment, AssignmentStore, Offer, OfferAnswer } from '../../ports.ts';
 import type { OffersToActuator } from '../machine/app-events.ts';
+import { lostAppsNote } from '../ports/app-record.ts';
 import {
   type AppDefinition,
   appValueProblem,
@@ -214,7 +215,7 @@ function beginApp(round: Round, text: AssignedText, definition: AppDefinition): 
   const { ports, assignments, files } = round;
   const { apps } = ports.store;
   // g[impl window.healed]
-  const running = ports.store.notes().lostApps?.find(({ name }) => name === text.app)?.running;
+  const running = ports.store.note(lostAppsNote)?.find(({ name }) => name === text.app)?.running;
   const isAhead =
     running !== undefined &&
     !hasSameSignedContent(running, definition) &&

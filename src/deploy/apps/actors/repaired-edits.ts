@@ -3,8 +3,13 @@
  * hold may be overwritten by the next change without a comparison, so a run names what it has overwritten too.
  */
 import type { GroveStore } from '../../../ports/index.ts';
+import { declareNote } from '../../../ports/index.ts';
+import type { Repair } from '../../../protocol/index.ts';
 import { isRecentRepair, listedAppsMax, type SomeFiles } from '../../../protocol/index.ts';
 import type { Comparison } from '../../ports.ts';
+
+/** For each app, the last repair of a hand edit. The newest first. */
+export const repairsNote = declareNote<readonly Repair[]>('repairs', []);
 
 export class RepairedEdits {
   /** By app: the edits that its next run will repair. */
@@ -33,10 +38,8 @@ export class RepairedEdits {
     const files = this.#due.get(app) ?? overwritten;
     if (files === undefined) return;
     this.#due.delete(app);
-    const others = (store.notes().repairs ?? []).filter(
-      (one) => one.app !== app && isRecentRepair(one, atMs),
-    );
-    store.keepNotes({ repairs: [{ app, ...files, atMs }, ...others].slice(0, listedAppsMax) });
+    const others = store.note(repairsNote).filter((one) => one.app !== app && isRecentRepair(one, atMs));
+    store.keepNotes(repairsNote.of([{ app, ...files, atMs }, ...others].slice(0, listedAppsMax)));
   }
 }
 

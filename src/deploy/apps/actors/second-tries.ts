@@ -4,6 +4,7 @@
  */
 import type { AnyActorRef } from 'xstate';
 import { sendFrom } from '../../../../machines/index.ts';
+import { declareNote } from '../../../ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';
@@ -11,6 +12,11 @@ import { actorOfApp } from '../machine/actuator-machine.ts';
 import type { AppWork } from '../machine/app-events.ts';
 import { afterOtherAppPassed, isAbout } from '../rules/index.ts';
 import { storedApp } from './app-values.ts';
+
+type SecondTry = { readonly app: string; readonly generation: number; readonly revision: number };
+
+/** The undone changes with a value that another app has put in force since. */
+const secondTriesNote = declareNote<readonly SecondTry[]>('secondTries', []);
 
 type TryNeeds = Needs<never, 'store'>;
 
@@ -38,10 +44,8 @@ export function grantSecondTries(
       );
     // The undo of a tried value ends its trial.
     if (!isShared || triedParams.length > 0) continue;
-    const others = (store.notes().secondTries ?? []).filter(
-      (one) => one.app !== app && undone.includes(one.app),
-    );
-    store.keepNotes({ secondTries: [...others, { app, generation, revision }] });
+    const others = store.note(secondTriesNote).filter((one) => one.app !== app && undone.includes(one.app));
+    store.keepNotes(secondTriesNote.of([...others, { app, generation, revision }]));
     sendFrom(self, actorOfApp(self.system, app), { type: 'app.work', params: [] } satisfies AppWork);
   }
 }
@@ -50,6 +54,6 @@ export function grantSecondTries(
 export function withSecondTry({ ports }: TryNeeds, row: AppRow): AppRow {
   const isGranted =
     row.phase.is === 'undone' &&
-    ports.store.notes().secondTries?.some((one) => one.app === row.definition.name && isAbout(one, row));
+    ports.store.note(secondTriesNote).some((one) => one.app === row.definition.name && isAbout(one, row));
   return isGranted ? { ...row, phase: afterOtherAppPassed(row) } : row;
 }

@@ -17,6 +17,7 @@ import { callbackActor } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { stopWithOrphans } from '../../../../machines/index.ts';
 import type { GroveStore } from '../../../ports/index.ts';
+import { rejoinRouteNote } from '../../../ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { ChangeHandler, ChangeOutcome, RunningTask } from '../../ports.ts';
 import type { AppSeed, CheckerToHealth, ToChecker } from '../machine/app-events.ts';
@@ -28,6 +29,7 @@ import type {
   VerdictInput,
 } from '../machine/worker-context.ts';
 import type { RecordedApp, UnconfirmedChange } from '../ports/app-record.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
 import {
   type AppFacts,
   type AppRunKind,
@@ -67,7 +69,7 @@ const noRoutineChecks = { waitMs: null, lapseMs: null, isInDoubt: false };
 
 /** Starts an app's actor for each unconfirmed change, as a child of `parent`. Returns the function that stops them. */
 export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef): () => void {
-  const undos = (needs.ports.store.notes().unconfirmedApps ?? []).flatMap((app) => {
+  const undos = (needs.ports.store.note(unconfirmedAppsNote) ?? []).flatMap((app) => {
     if (!app.unconfirmed) return [];
     const seed: AppSeed = { ...freshSeed, app: app.name, phase: 'undoing' };
     const actors = actorsOnRecord(needs, app, app.unconfirmed, () => stopWithOrphans(undo));
@@ -86,7 +88,8 @@ export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef): () => vo
 
 // g[impl healing.cut-off] g[impl healing.withdrawn]
 function situationOf(store: GroveStore, name: string, { link }: UnconfirmedChange) {
-  const { wayBack: rejoinRoute = null, unconfirmedApps } = store.notes();
+  const rejoinRoute = store.note(rejoinRouteNote);
+  const unconfirmedApps = store.note(unconfirmedAppsNote);
   if (!unconfirmedApps?.some((app) => app.name === name)) return 'over';
   if (rejoinRoute !== null) return link === null ? 'waits' : 'may-cut-off';
   const { apps, care } = store;
@@ -123,7 +126,7 @@ function actorsOnRecord(
   let isPutBack = false;
 
   function situationNow(): ReturnType<typeof situationOf> {
-    return isPutBack && store.notes().wayBack ? 'may-cut-off' : situationOf(store, name, change);
+    return isPutBack && store.note(rejoinRouteNote) ? 'may-cut-off' : situationOf(store, name, change);
   }
 
   /** Returns null when the undo needs no further step. */
@@ -168,7 +171,7 @@ function actorsOnRecord(
       });
     if (run === 'prepare') {
       const unprepared = (lost: RecordedApp) => (lost.name === name ? { ...lost, isPrepared: false } : lost);
-      store.keepNotes({ lostApps: store.notes().lostApps?.map(unprepared) ?? null });
+      store.keepNotes(lostAppsNote.of(store.note(lostAppsNote)?.map(unprepared) ?? null));
       return (handler) => changes.prepare({ ...task, isGoodPrepare: true }, handler);
     }
     const why = isWithdrawn ? 'the grove has withdrawn its app' : 'it may keep this node from its grove';
@@ -204,12 +207,13 @@ function actorsOnRecord(
   }
 
   function forget(): void {
-    const { unconfirmedApps, lostApps } = store.notes();
+    const unconfirmedApps = store.note(unconfirmedAppsNote);
+    const lostApps = store.note(lostAppsNote);
     const isOther = (other: RecordedApp) => other.name !== name;
-    store.keepNotes({
-      unconfirmedApps: unconfirmedApps?.filter(isOther) ?? null,
-      ...(isWithdrawn && { lostApps: lostApps?.filter(isOther) ?? null }),
-    });
+    store.keepNotes(
+      unconfirmedAppsNote.of(unconfirmedApps?.filter(isOther) ?? null),
+      isWithdrawn ? lostAppsNote.of(lostApps?.filter(isOther) ?? null) : {},
+    );
     if (!isWithdrawn) return;
     changes.forget(
       { id: 'forget', definition },

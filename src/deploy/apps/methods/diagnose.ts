@@ -20,6 +20,7 @@ import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { awaitFirstReports } from '../../rollouts/methods/first-reports.ts';
 import { type JudgedMember, openingText, upstreamOf } from '../../rules.ts';
 import { trialMachineOf } from '../../trials/actors/trial-state.ts';
+import { trialsNote } from '../../trials/ports/trial-notes.ts';
 import { diagnosesPerMinuteMax } from '../actors/diagnose-runner.ts';
 import { assignedDefinition } from '../index.ts';
 
@@ -71,10 +72,8 @@ function outputOfAbort({ store, system }: ControlSources, fingerprint: string, a
   const abort = trialMachineOf(system.supervisor.system)?.context.lastAbort;
   if (!abort || abort.seq !== system.standing?.version.seq) return '';
   const reason = store
-    .notes()
-    .trials?.reasons?.find(
-      (one) => one.trial === abort.id && one.fingerprint === fingerprint && one.app === app,
-    );
+    .note(trialsNote)
+    ?.reasons?.find((one) => one.trial === abort.id && one.fingerprint === fingerprint && one.app === app);
   return (reason && system.reporter.openReason(fingerprint, reason)) ?? '';
 }
 

@@ -1,4 +1,6 @@
 /** What the node's record has of an app. */
+
+import { declareNote } from '../../../ports/index.ts';
 import type {
   AppDefinition,
   AppFacts,
@@ -53,3 +55,8 @@ export interface RecordedApp extends Pick<AppFacts, 'confirmed' | 'migratesAfter
   readonly follows: { readonly [appParam: string]: string };
   readonly values: readonly RecordedValue[];
 }
+
+/** Apps that wait for their definition: signed ones, and local ones of a record of 0.4.0. */
+export const lostAppsNote = declareNote<readonly RecordedApp[] | null>('lostApps', null);
+/** The apps that had an unconfirmed change, until it is undone or the app is back. */
+export const unconfirmedAppsNote = declareNote<readonly RecordedApp[] | null>('unconfirmedApps', null);

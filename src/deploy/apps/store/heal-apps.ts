@@ -1,8 +1,11 @@
 /** Puts the apps of a record into a database that lacks them. */
+
+import { healingNote } from '../../../ports/index.ts';
 import type { SavedRows } from '../../../store/extension.ts';
 import type { HealableRecord, LeaderRecord } from '../../../store/healing/node-record.ts';
 import type { DeployStore } from '../../ports/deploy-store.ts';
 import type { RecordedApp } from '../ports/app-record.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
 import { completedFrom, withLosses } from './lost-apps.ts';
 import { appsIn, createLocalApps, type RecordedApps, recordedApps } from './recorded-apps.ts';
 
@@ -19,8 +22,8 @@ export function healApps(
   const areCurrent = isCurrent && areWhole && isWhole('grove_notes');
   const restored = areCurrent ? { apps: [] } : completedFrom(store.apps, recorded);
   if (!areCurrent) restoreApps(store, restored, areWhole, at);
-  store.keepNotes({ unconfirmedApps: 'way' in record ? unconfirmedIn(recorded) : [] });
-  if (healing !== null) store.keepNotes({ healing: withLosses(healing, record.healing, restored) });
+  store.keepNotes(unconfirmedAppsNote.of('way' in record ? unconfirmedIn(recorded) : []));
+  if (healing !== null) store.keepNotes(healingNote.of(withLosses(healing, record.healing, restored)));
 }
 
 export function unconfirmedIn({ apps }: RecordedApps): readonly RecordedApp[] {
@@ -35,6 +38,6 @@ export function restoreApps(store: DeployStore, record: RecordedApps, areWhole: 
   const intact = new Set(record.apps.filter((app) => saved.has(JSON.stringify(app))).map(({ name }) => name));
   const lostApps = record.apps.filter(({ name }) => !intact.has(name));
   for (const { definition } of apps.apps()) if (!intact.has(definition.name)) apps.removeApp(definition.name);
-  store.keepNotes({ lostApps });
+  store.keepNotes(lostAppsNote.of(lostApps));
   createLocalApps(apps, { ...record, apps: lostApps }, at);
 }

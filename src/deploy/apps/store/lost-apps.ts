@@ -6,10 +6,12 @@
  * today. What must always hold: a part is taken only if it has the recorded hash, and a missing part is reported as lost.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { healingNote } from '../../../ports/index.ts';
 import type { Healing } from '../../../ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports/deploy-store.ts';
 import type { RecordedApp } from '../ports/app-record.ts';
+import { lostAppsNote } from '../ports/app-record.ts';
 import type { AppStore } from '../ports/app-store.ts';
 import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
 
@@ -63,7 +65,8 @@ export function followedValue(apps: AppStore, app: string, param: string) {
 /** The step that takes back the lost definitions and values in the damaged copy; null if it holds none. `at`: now, RFC 3339 UTC. */
 export function findLost(store: DeployStore, { apps: saved }: DeployStore): ((at: string) => void) | null {
   const { apps } = store;
-  const { healing = null, lostApps } = store.notes();
+  const healing = store.note(healingNote);
+  const lostApps = store.note(lostAppsNote);
   if (healing === null) return null;
   const completed = completedFrom(saved, { apps: lostApps ?? [] });
   const values = healing.lost.flatMap((part) => {
@@ -83,7 +86,7 @@ export function findLost(store: DeployStore, { apps: saved }: DeployStore): ((at
     }
     const back = new Set(values.map(keyOf));
     const lost = healing.lost.filter((part) => !back.has(keyOf(part)));
-    store.keepNotes({ healing: { ...healing, lost }, lostApps: completed.apps });
+    store.keepNotes(healingNote.of({ ...healing, lost }), lostAppsNote.of(completed.apps));
     createLocalApps(apps, completed, at);
   };
 }

@@ -12,6 +12,8 @@ import type { NodeRecord } from '../../../store/healing/node-record.ts';
 import { holdApps } from '../../../store/healing/restore-state.ts';
 import type { DeployNodeStore } from '../../store/index.ts';
 import type { RecordedApp } from '../ports/app-record.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
+import { restoredAtNote, restoreNote } from '../ports/restore-notes.ts';
 import { afterRestore, isRunFor } from '../rules/index.ts';
 import { restoreApps, unconfirmedIn } from './heal-apps.ts';
 import { appsIn, recordedApps } from './recorded-apps.ts';
@@ -20,7 +22,7 @@ import { appsIn, recordedApps } from './recorded-apps.ts';
 /** Returns the apps that run once after the start. `at`: RFC 3339 UTC. */
 export function markAppsRestored(store: DeployNodeStore, at: string): readonly string[] {
   const seq = store.inForce()?.payload.seq ?? 0;
-  store.keepNotes({ restoredAt: at, restore: { at, seq } });
+  store.keepNotes(restoredAtNote.of(at), restoreNote.of({ at, seq }));
   const rows = store.apps.apps();
   for (const row of rows) {
     const runs = row.installed && isRunFor(row.definition);
@@ -35,13 +37,14 @@ export function markAppsRestored(store: DeployNodeStore, at: string): readonly s
 // g[impl window.restored-in-place]
 /** Follows `markAppsRestored`. `record`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
 export function keepWhatRan(store: DeployNodeStore, record: NodeRecord): readonly string[] {
-  const { restore, lostApps } = store.notes();
+  const restore = store.note(restoreNote);
+  const lostApps = store.note(lostAppsNote);
   if (restore == null || !('way' in record) || !canCatchUp(store, record.way)) return [];
   // Release 0.6.0 wrote this field while its record did not tell what the services had run.
   if ('restore' in record) return [];
   const recorded = appsIn(record);
   if (recorded === null) return [];
-  store.keepNotes({ restore: { ...restore, hasRecord: true } });
+  store.keepNotes(restoreNote.of({ ...restore, hasRecord: true }));
   // The record knows no more than the backup about an app that has not worked since an earlier restore.
   const unknown = new Set(recorded.apps.flatMap(({ name, restored }) => (restored ? name : [])));
   for (const { definition, phase } of store.apps.apps()) {
@@ -60,7 +63,7 @@ export function keepWhatRan(store: DeployNodeStore, record: NodeRecord): readonl
   // That version becomes no floor, because an operator may restore nodes to give up its whole term.
   holdApps(store, { ...record.way, backupSeq: restore.seq });
   // An unconfirmed change may be what keeps that version away, and is then undone as in a healing.
-  store.keepNotes({ unconfirmedApps: unconfirmedIn(recorded).filter(({ name }) => saved.has(name)) });
+  store.keepNotes(unconfirmedAppsNote.of(unconfirmedIn(recorded).filter(({ name }) => saved.has(name))));
   return ahead.map(({ name }) => name);
 }
 

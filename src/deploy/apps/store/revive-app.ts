@@ -9,10 +9,12 @@
  */
 
 import type { NotesAccess } from '../../../ports/index.ts';
+import { healingNote } from '../../../ports/index.ts';
 import { assert } from '../../../protocol/index.ts';
 import type { Connection } from '../../../store/database.ts';
 import { type Declared, write } from '../../../store/write-needs.ts';
 import type { RecordedApp } from '../ports/app-record.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
 import type { AppChange, AppRow, AppStore } from '../ports/app-store.ts';
 import {
   type AppDefinition,
@@ -37,15 +39,17 @@ export function revivingApps(
   const created = ({ name }: AppDefinition, create: () => void) =>
     connection.write(() => {
       create();
-      const { lostApps, unconfirmedApps, healing = null } = notes.notes();
+      const lostApps = notes.note(lostAppsNote);
+      const unconfirmedApps = notes.note(unconfirmedAppsNote);
+      const healing = notes.note(healingNote);
       const recorded = lostApps?.find((app) => app.name === name);
       if (recorded === undefined) return;
       reviveApp(apps, recorded);
-      notes.keepNotes({
-        lostApps: lostApps?.filter((app) => app !== recorded) ?? null,
-        unconfirmedApps: unconfirmedApps?.filter((app) => app.name !== name) ?? null,
-        healing: healing && withoutLostApp(healing, name),
-      });
+      notes.keepNotes(
+        lostAppsNote.of(lostApps?.filter((app) => app !== recorded) ?? null),
+        unconfirmedAppsNote.of(unconfirmedApps?.filter((app) => app.name !== name) ?? null),
+        healingNote.of(healing && withoutLostApp(healing, name)),
+      );
     });
   return {
     ...apps,

@@ -3,6 +3,7 @@
  * not run the apps. So the list is stored in the database. Losing the list only makes the next transfer larger.
  */
 
+import { declareNote } from '../../../ports/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import {
   type AppSource,
@@ -19,6 +20,9 @@ import {
 } from '../../rules.ts';
 import type { Holding } from './holding.ts';
 import type { NodeSources } from './node-sources.ts';
+
+/** The sources that this node has had whole. Their objects are the bases of deltas. */
+const heldSourcesNote = declareNote<readonly HeldSource[]>('heldSources', []);
 
 /** Beside those that the version names. */
 const formerSourcesMax = 64;
@@ -54,10 +58,11 @@ export class EarlierSources {
     this.#named = named;
     for (const holding of this.#pairings.keys())
       if (holding.progressMs === null) this.#pairings.delete(holding);
-    const before = this.#held ?? store.notes().heldSources ?? [];
+    const before = this.#held ?? store.note(heldSourcesNote);
     const whole = named.filter(({ sha256 }) => holdings.get(sha256)?.isWhole);
     this.#held = withUses(before, whole, this.#sources.wanted()).slice(0, named.length + formerSourcesMax);
-    if (JSON.stringify(this.#held) !== JSON.stringify(before)) store.keepNotes({ heldSources: this.#held });
+    if (JSON.stringify(this.#held) !== JSON.stringify(before))
+      store.keepNotes(heldSourcesNote.of(this.#held));
   }
 
   /** The hashes of the objects of each app's previous release. */

@@ -5,7 +5,8 @@
  * replaces it, and keeps the result in its notes. The list decides nothing on a member.
  */
 
-import type { GroveNotes } from '../../../ports/index.ts';
+import type { NoteChanges } from '../../../ports/index.ts';
+import { declareNote } from '../../../ports/index.ts';
 import {
   appOfParam,
   appValues,
@@ -17,6 +18,9 @@ import {
 import type { Payload, Value } from '../../../protocol/types.ts';
 import { type ReportSources, witnessesOf } from './release-witnesses.ts';
 
+/** On the leader: the digests of the definitions that had failed when a version replaced them, oldest first. */
+export const failedReleasesNote = declareNote<readonly string[]>('failedReleases', []);
+
 /** More than the history has versions. */
 const failedMax = 256;
 
@@ -26,7 +30,7 @@ export function releaseNotesAfter(
   sources: ReportSources,
   before: Payload | null,
   after: Payload,
-): GroveNotes {
+): NoteChanges {
   if (before === null) return {};
   // A tried value has the place of the value that it would replace, and comes later in the list.
   const [was, is] = [byPlace(appValues(before)), byPlace(appValues(after))];
@@ -34,7 +38,7 @@ export function releaseNotesAfter(
     [...was, ...is].flatMap(([key, { name }]) => (was.get(key)?.value === is.get(key)?.value ? [] : name)),
   );
   const judged = appValues(before).filter(({ name }) => changed.has(name));
-  return judged.length === 0 ? {} : { failedReleases: failedReleases(sources, before, judged) };
+  return judged.length === 0 ? {} : failedReleasesNote.of(failedReleases(sources, before, judged));
 }
 
 /** The noted digests, oldest first, corrected by what the reports say now about these definitions of `held`. */
@@ -43,7 +47,7 @@ export function failedReleases(
   held: Payload,
   judged: readonly Value[],
 ): readonly string[] {
-  const failed = new Set(sources.store.notes().failedReleases);
+  const failed = new Set(sources.store.note(failedReleasesNote));
   for (const [name, values] of groupedBy(judged, (one) => one.name)) {
     const witnesses = [...witnessesOf(sources, held, appOfParam(name) ?? name).values()];
     const [running, blamed] = [

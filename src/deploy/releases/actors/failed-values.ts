@@ -5,7 +5,8 @@
  * as `failed-releases.ts` does with definitions. The list decides nothing on a member.
  */
 
-import type { FailedInForce, GroveNotes } from '../../../ports/index.ts';
+import type { NoteChanges } from '../../../ports/index.ts';
+import { declareNote } from '../../../ports/index.ts';
 import {
   allValues,
   differenceOf,
@@ -25,7 +26,20 @@ import type { Payload, Value } from '../../../protocol/types.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { blamesAny, isSameFailure, mayFollow, troublesOf } from '../../rules.ts';
 import { digestIn } from '../../trials/actors/trial-memory.ts';
+import type { DigestedValue } from '../../trials/rules/trial-notes.ts';
 import type { ReportSources } from './release-witnesses.ts';
+
+/** A value that had failed, outside a trial, when a version replaced it. */
+export type FailedInForce = DigestedValue & {
+  readonly replacedSeq: number;
+  /** Words for the members on which it had failed. */
+  readonly members: string;
+  /** Another member ran it. */
+  readonly hasRun: boolean;
+};
+
+/** On the leader: the values that had failed when a version replaced them, oldest first. */
+export const failedValuesNote = declareNote<readonly FailedInForce[]>('failedValues', []);
 
 type Ports = Pick<DeployPorts, 'store' | 'signer'>;
 
@@ -41,9 +55,9 @@ export function valueNotesAfter(
   reportOf: ReportSources['reportOf'],
   before: Payload | null,
   after: Payload,
-): GroveNotes {
+): NoteChanges {
   if (before === null) return {};
-  const known = ports.store.notes().failedValues ?? [];
+  const known = ports.store.note(failedValuesNote);
   const witnesses = before.members.flatMap(({ fp, label }) => {
     const report = reportOf(fp)?.report;
     if (report === undefined || report.seq > before.seq) return [];
@@ -73,7 +87,7 @@ export function valueNotesAfter(
     const members = someOf(blaming.map(({ label }) => label));
     failed = [...failed, { ...digested, replacedSeq: after.seq, members, hasRun }];
   }
-  return { failedValues: failed.slice(-failedMax) };
+  return failedValuesNote.of(failed.slice(-failedMax));
 }
 
 /** The values of `names` that a member has in `to` and not in `from`, trials aside. A value on another level may have hidden them. */
@@ -103,7 +117,7 @@ function valueReader({ store }: Ports, held: Payload, names: ReadonlySet<string>
 
 /** The values that `after` puts in force, and that have failed and run nowhere. */
 export function failedInForce(ports: Ports, before: Payload, after: Payload): readonly FailedInForce[] {
-  const failed = (ports.store.notes().failedValues ?? []).filter(({ hasRun }) => !hasRun);
+  const failed = ports.store.note(failedValuesNote).filter(({ hasRun }) => !hasRun);
   return gainedValues(before, after, new Set(failed.map(({ name }) => name))).flatMap((value) => {
     const digest = digestIn(ports, after)(value);
     return failed.findLast((one) => one.name === value.name && one.digest === digest) ?? [];

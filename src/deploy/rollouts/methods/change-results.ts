@@ -1,8 +1,8 @@
 /** What the members' reports and the history say about single changes. The daemon implements it. */
 
-import type { FailedInForce } from '../../../ports/index.ts';
 import type { HistoryChange, Payload, Place, Refusal, Result, RetryScope } from '../../../protocol/types.ts';
 import type { Finding } from '../../apps/rules/index.ts';
+import type { FailedInForce } from '../../releases/actors/failed-values.ts';
 import type { ChangeProgress } from '../rules/change-progress.ts';
 import type { Concern } from '../rules/concerned-members.ts';
 

@@ -4,6 +4,7 @@
  */
 
 import { whenStoreFails } from '../../../../actors/index.ts';
+import { lastRemovedNote } from '../../../../actors/payloads/commit.ts';
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import { labelAt, receivedMsOf } from '../../../operator/history-cache.ts';
 import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../../operator/index.ts';
@@ -539,7 +540,7 @@ function recentRemovals({ parts: { store }, nowMs, offsetMs }: Scene, among?: Re
 function revokedMembers(scene: Scene, removals = recentRemovals(scene)): MemberStanding[] {
   const { parts, offsetMs, say: moment } = scene;
   const revoked: MemberStanding[] = [];
-  const noted = removals.length === 0 ? [] : parts.store.notes().lastRemoved;
+  const noted = removals.length === 0 ? [] : parts.store.note(lastRemovedNote);
   for (const { fingerprint, removedAtSeq, removedMs } of removals) {
     const label =
       noted?.findLast(({ fp }) => fp === fingerprint)?.label ??

@@ -8,17 +8,22 @@
 
 import type { OwnTrial } from '../../../../actors/gossip/own-trial.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
-import type { GroveNotes } from '../../../ports/index.ts';
+import { declareNote } from '../../../ports/index.ts';
 import { type CheckNeeds, checkedState } from '../../apps/actors/health-check.ts';
 import type { HealthReader } from '../../apps/actors/health-records.ts';
 import { isAtRest, triedMappings } from './own-trial.ts';
+
+type HealthyApps = { readonly trial: number; readonly apps: readonly string[] };
+
+/** On a member of a trial: the apps that were healthy when that trial reached it. */
+const healthyBeforeTrialNote = declareNote<HealthyApps | undefined>('healthyBeforeTrial', undefined);
 
 type BystanderNeeds = CheckNeeds & { readonly healthRecords: HealthReader };
 
 // g[impl trial.bystanders]
 export class Bystanders {
   readonly #needs: BystanderNeeds;
-  #known: GroveNotes['healthyBeforeTrial'];
+  #known: HealthyApps | undefined;
 
   constructor(needs: BystanderNeeds) {
     this.#needs = needs;
@@ -37,7 +42,7 @@ export class Bystanders {
     this.#known = healthyBeforeTrial;
     if (healthyBeforeTrial.apps.length > 0)
       whenStoreFails(
-        () => ports.store.keepNotes({ healthyBeforeTrial }),
+        () => ports.store.keepNotes(healthyBeforeTrialNote.of(healthyBeforeTrial)),
         (detail) => log.warn('the apps that were healthy before a trial could not be stored', { detail }),
       );
     return healthyBeforeTrial.apps;
@@ -46,7 +51,7 @@ export class Bystanders {
   // g[impl trial.own-failures]
   /** Null until the list is made. An app that falls ill while the tried values wait is no bystander. */
   known(trial: OwnTrial): readonly string[] | null {
-    if (this.#known?.trial !== trial.id) this.#known = this.#needs.ports.store.notes().healthyBeforeTrial;
+    if (this.#known?.trial !== trial.id) this.#known = this.#needs.ports.store.note(healthyBeforeTrialNote);
     return this.#known?.trial === trial.id ? this.#known.apps : null;
   }
 

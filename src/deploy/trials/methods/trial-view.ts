@@ -29,6 +29,7 @@ import { trialMachineOf } from '../actors/trial-state.ts';
 import { judgementOf } from '../actors/trial-watch.ts';
 import type { TrialContext } from '../machine/trial-steps.ts';
 import { abortedByChange, abortedWithoutReason } from '../machine/trial-steps.ts';
+import { trialsNote } from '../ports/trial-notes.ts';
 import {
   describeTrial,
   listText,
@@ -65,7 +66,7 @@ export async function trialStatusOf(
       reason: { code: 'requirements_invalid', message, details: { leader_fp, trial: trial.id } },
     };
   }
-  const members = judgementOf(parts.system, parts.clock, parts.store.notes().trials)?.members ?? [];
+  const members = judgementOf(parts.system, parts.clock, parts.store.note(trialsNote))?.members ?? [];
   return { ok: true, value: { ...statusOf(parts, payload, trial, progress, members), ended_seq: null } };
 }
 
@@ -176,7 +177,7 @@ function plannedProgress(
   { displaced }: Payload,
   trial: Trial,
 ): Pick<TrialStatus, 'promotes' | 'waves' | 'plan_lost' | 'displaced'> {
-  const notes = store.notes().trials;
+  const notes = store.note(trialsNote);
   const { promotes, begun, ahead, isLost } = planOf(notes, trial);
   const waves = [
     ...begun.map(
@@ -269,7 +270,7 @@ export function outputsOfTrial(
   { store, system }: TrialSources,
   { id, members }: TrialStatus,
 ): NonNullable<TrialStatus['outputs']> {
-  return (store.notes().trials?.reasons ?? [])
+  return (store.note(trialsNote)?.reasons ?? [])
     .flatMap(({ trial, fingerprint, ...listed }) => {
       const label = members.find((member) => member.fingerprint === fingerprint)?.label;
       const output = trial === id ? system.reporter.openReason(fingerprint, listed) : null;

@@ -16,6 +16,7 @@ import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { Timer } from '../../../../actors/timers.ts';
+import { declareNote, rejoinRouteNote } from '../../../ports/index.ts';
 import { parseTimestamp } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { Absence } from '../../apps/actors/absence.ts';
@@ -32,6 +33,17 @@ import {
 } from '../../apps/rules/index.ts';
 import type { AppRow } from '../../ports.ts';
 import { neverOpens } from '../../rules.ts';
+
+interface StoredWait {
+  readonly app: string;
+  readonly param: string;
+  readonly sinceMs: number;
+  /** The hours are `never`. */
+  readonly isFrozen?: boolean;
+}
+
+/** The apps with a change that waits for the window `param`. `sinceMs` is by the wall clock. */
+export const windowWaitsNote = declareNote<readonly StoredWait[]>('windowWaits', []);
 
 export type WindowState =
   | { readonly is: 'open'; readonly untilMs: number }
@@ -93,7 +105,7 @@ export class AppWindows {
   /** Null for an app without a window, and outside a grove. A healed node that lacks its version is still in its grove. */
   of({ window: param }: AppRow['definition']): Pick<AppWindow, 'param' | 'state'> | null {
     const { store } = this.#ports;
-    return param === undefined || (store.apps.groveId() === null && store.notes().wayBack == null)
+    return param === undefined || (store.apps.groveId() === null && store.note(rejoinRouteNote) == null)
       ? null
       : { param, state: this.stateOf(param) };
   }
@@ -113,7 +125,7 @@ export class AppWindows {
 
   /** When the window first opens after the app began to wait for it; 0 without a wait, and infinite for an unreadable window. */
   firstOpeningMs(app: string): number {
-    const wait = this.#ports.store.notes().windowWaits?.find((one) => one.app === app);
+    const wait = this.#ports.store.note(windowWaitsNote).find((one) => one.app === app);
     if (wait === undefined) return 0;
     const state = this.stateOf(wait.param, wait.sinceMs);
     if (state.is === 'unreadable') return Number.POSITIVE_INFINITY;
@@ -137,7 +149,7 @@ export class AppWindows {
       windows.set(app, { param, state, wait, holdsRestart, isUndecided });
     };
     for (const { app, param } of store.apps.windowParams()) add(app, param, null);
-    for (const { app, param, sinceMs, isFrozen } of store.notes().windowWaits ?? [])
+    for (const { app, param, sinceMs, isFrozen } of store.note(windowWaitsNote))
       add(app, param, isFrozen || clock.now() - sinceMs < overdueMs ? 'waiting' : 'overdue');
     return windows;
   }
@@ -159,12 +171,12 @@ export class AppWindows {
   /** Records that a change waits for the window `param`; null ends the wait. Newer values keep the wait's start time, and the end of a freeze resets it. */
   noteWait(app: string, param: string | null): void {
     const { store, clock } = this.#ports;
-    const waits = store.notes().windowWaits ?? [];
+    const waits = store.note(windowWaitsNote);
     const known = waits.find((wait) => wait.app === app);
     const others = waits.filter((wait) => wait !== known);
     if (param === null) {
       this.#decidedSeq.delete(app);
-      if (known !== undefined) store.keepNotes({ windowWaits: others });
+      if (known !== undefined) store.keepNotes(windowWaitsNote.of(others));
       return;
     }
     // A definition that is still being verified was no part of the decision.
@@ -177,7 +189,7 @@ export class AppWindows {
     const isSameWait = known !== undefined && (known.isFrozen ?? false) === isFrozen;
     const sinceMs = isSameWait ? Math.min(known.sinceMs, nowMs) : nowMs;
     if (!isSameWait || known.param !== param || known.sinceMs !== sinceMs)
-      store.keepNotes({ windowWaits: [...others, { app, param, sinceMs, isFrozen }] });
+      store.keepNotes(windowWaitsNote.of([...others, { app, param, sinceMs, isFrozen }]));
   }
 
   // g[impl window.reported]

@@ -1,10 +1,12 @@
 /** What an app's maintenance window means for one decision. `src/deploy/windows/rules/window-gate.ts` has the rule. */
 
+import { healingNote } from '../../../ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import { readApp } from '../../apps/actors/app-values.ts';
 import { isLastGood } from '../../apps/actors/last-good.ts';
 import type { BegunChange } from '../../apps/actors/redefine-app.ts';
 import { areFirstValues } from '../../apps/actors/urgent-values.ts';
+import { restoreNote } from '../../apps/ports/restore-notes.ts';
 import {
   isHurried,
   replacesTried,
@@ -14,7 +16,7 @@ import {
 } from '../../apps/rules/index.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';
-import { type WindowState, windowLookMs } from './app-windows.ts';
+import { type WindowState, windowLookMs, windowWaitsNote } from './app-windows.ts';
 
 type WindowNeeds = Needs<'windows' | 'pace', 'store' | 'clock' | 'signer' | 'secrets'>;
 
@@ -45,7 +47,9 @@ export function windowOf(
   const isPrepared = last?.reason === 'prepare' && last.state === 'succeeded';
   if (isHurried(row, trigger)) return { param, state, gate: null, isSkipped: trigger.isRestart !== true };
   if (row.hold === null && mayHaveRun(parts, row, trigger)) return { param, state, gate: null };
-  const { healing, restore, windowWaits = [] } = parts.ports.store.notes();
+  const healing = parts.ports.store.note(healingNote);
+  const restore = parts.ports.store.note(restoreNote);
+  const windowWaits = parts.ports.store.note(windowWaitsNote);
   // The first values from the grove skip the window, even if the app ran with its defaults before the join. A revived app also
   // lacks a history, but its values are not the first, so it waits, also after the notice of its healing is dismissed.
   if (
@@ -72,7 +76,7 @@ function mayHaveRun({ ports: { store }, windows }: WindowNeeds, row: AppRow, tri
   // If the newer values failed or belonged to a trial, the last good state still has the backup's values.
   const isStillBehind =
     (row.lastError !== null && row.generation > row.toldGeneration) || replacesTried(row, trigger);
-  const restoredSeq = store.notes().restore?.seq ?? 0;
+  const restoredSeq = store.note(restoreNote)?.seq ?? 0;
   return store.apps
     .pendingOf(app)
     .filter(({ appParam }) => trigger.plan.values.some(({ name }) => name === appParam))

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { restoreNote } from '../../../../src/deploy/apps/ports/restore-notes.ts';
 import {
   type AppDefinition,
   type AppFacts,
@@ -353,7 +354,7 @@ describe('an app whose backup is outdated', () => {
   it('stays away from the backup in a store that 0.6.0 left while it looked for earlier versions', async () => {
     await live(['2', 'wrong-3']);
     await restore({ forMs: 0 });
-    const { at, seq = 0 } = site.store.notes().restore ?? {};
+    const { at, seq = 0 } = site.store.note(restoreNote) ?? {};
     const greeting = { seq: leader.seq, isLeader: true, atMs: site.clock.now() };
     const catchUp = { seq: leader.seq, lagging: [{ app: 'shop', afterSeq: seq, detours: 0 }] };
     const path = join(grove.directory(), 'grove.db');
@@ -415,10 +416,10 @@ describe('the first run of a restored app', () => {
   });
 
   it('waits five minutes for the version of that greeting', () => {
-    const { at = '', seq = 0 } = site.store.notes().restore ?? {};
-    site.store.keepNotes({
-      restore: { at, seq, greeting: { seq: seq + 1, isLeader: true, atMs: site.clock.now() } },
-    });
+    const { at = '', seq = 0 } = site.store.note(restoreNote) ?? {};
+    site.store.keepNotes(
+      restoreNote.of({ at, seq, greeting: { seq: seq + 1, isLeader: true, atMs: site.clock.now() } }),
+    );
     grove.advance(5 * minute - 1_000);
     expect(runs).toEqual([]);
     grove.advance(3_000);

@@ -1,5 +1,5 @@
 /** How a new leader reads a long history for the trials that failed before its term. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import type { PublishRequest } from '../../../../machines/publisher/publisher-events.ts';
 import type { DeployPorts } from '../../../../src/deploy/actors/deploy-ports.ts';
 import {
@@ -9,6 +9,7 @@ import {
 } from '../../../../src/deploy/trials/actors/trial-memory.ts';
 import { toJson } from '../../../../src/protocol/index.ts';
 import type { Payload } from '../../../../src/protocol/types.ts';
+import { openStore } from '../../../../src/store/index.ts';
 import { example } from '../../../protocol/fixtures.ts';
 import { createPureSigner } from '../../../support/pure-signer.ts';
 
@@ -18,12 +19,12 @@ it('a publish reads no history of large versions, and a scan reads one version i
   const set = [{ name: 'release', kind: 'text' as const, value: 'bad' }];
   const trial = { id: 2, since: 2, members: [], bake_secs: 1, promotes: true, set, unset: [] };
   const history = [example({ seq: 3 }), example({ seq: 2, trial })];
-  let [notes, reads] = [{}, 0];
+  let reads = 0;
+  const { note, keepNotes, close } = openStore({ directory: ':memory:' });
+  onTestFinished(close);
   const store = {
-    notes: () => notes,
-    keepNotes: (kept: object) => {
-      notes = kept;
-    },
+    note,
+    keepNotes,
     historyHeads: () => history,
     history: ({ beforeSeq }: { beforeSeq: number }) => {
       reads += 1;

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
+import { restoreNote } from '../../../../src/deploy/apps/ports/restore-notes.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
 import { markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import type { DefinitionVerifier } from '../../../../src/deploy/ports.ts';
@@ -462,7 +463,7 @@ describe('a restore without a record', () => {
     const atMs = site.clock.now() - 2 * day;
     const greeting = { seq: 900, isLeader: false, atMs };
     markAppsRestored(store, formatTimestamp(atMs));
-    store.keepNotes({ restore: { at: formatTimestamp(atMs), seq: 1, greeting } });
+    store.keepNotes(restoreNote.of({ at: formatTimestamp(atMs), seq: 1, greeting }));
     store.close();
     await reboot();
     expect(runs).toEqual(['1']);
