@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 
 /** The letter of a rule's id says which book it is in. A book is a page and the folder of the same name. */
 const books = { t: 'transport', g: 'grove', i: 'operator', w: 'inspector' };
-const codeFolders = ['src', 'machines', 'actors', 'migrations'];
+const codeFolders = ['src', 'machines', 'actors', 'migrations', 'scripts/charts'];
 const testFolders = ['test'];
 const codeFile = /\.(ts|tsx|mjs|sql|css|html)$/;
 

@@ -2,19 +2,16 @@
 import ELK from 'elkjs/lib/elk.bundled.js';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
-import { readMachines } from '../../scripts/draw-machines.mjs';
 import {
-  type Box,
   type Chart,
   type Drawing,
   type DrawnEdge,
   describeMachine,
   drawSvg,
-  laptopScale,
   layOut,
-  padding,
-} from '../../src/inspector/charts/index.ts';
-import { textWidth } from '../../src/inspector/charts/metrics.ts';
+} from '../../scripts/charts/index.ts';
+import { readMachines } from '../../scripts/draw-machines.mjs';
+import { type Box, laptopScale, padding, textWidth } from '../../src/inspector/charts/index.ts';
 
 interface Drawn {
   readonly machine: AnyStateMachine;
@@ -115,7 +112,7 @@ describe('the chart of each machine', () => {
     'of the %s fits a laptop’s screen, and no words of an arrow are covered',
     (name) => {
       const outline = drawn.find(({ chart }) => chart.name === name)?.chart.outline as Drawing;
-      expect(laptopScale(outline), 'see src/inspector/charts/arrangements.ts').toBeGreaterThanOrEqual(0.8);
+      expect(laptopScale(outline), 'see scripts/charts/arrangements.ts').toBeGreaterThanOrEqual(0.8);
       const labels = outline.edges.flatMap(({ label }) => label ?? []);
       const boxes = [
         ...labels,

@@ -1,7 +1,7 @@
 /** Which transitions a step of a trace took, found in the definition of a machine that XState itself reads. */
 import { describe, expect, it } from 'vitest';
 import { createMachine } from 'xstate';
-import { describeMachine } from '../../src/inspector/charts/describe-machine.ts';
+import { describeMachine } from '../../scripts/charts/describe-machine.ts';
 import type { StateValue } from '../../src/inspector/contract.ts';
 import { transitionsTaken } from '../../src/inspector/web/machines/taken-transitions.ts';
 

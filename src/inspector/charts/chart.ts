@@ -1,53 +1,17 @@
-/**
- * The data of a statechart: its description (`describe-machine.ts`) and its layout (`lay-out.ts`). Plain JSON
- * without imports, for the build, the page and the terminal.
- */
+/** A statechart as the page loads it: plain JSON, which `scripts/charts` lays out during the build. */
 
-type StateKind = 'atomic' | 'compound' | 'parallel' | 'final' | 'history';
+export type StateKind = 'atomic' | 'compound' | 'parallel' | 'final' | 'history';
 
-/** One transition of one state, as the machine defines it. */
-export interface ChartTransition {
+/** One transition of one state. The lines of the drawings have its words. */
+export interface PageTransition {
   /** Path of the state that defines it; '' is the machine itself. */
   readonly source: string;
   /** The event type as XState knows it, '' for a transition taken as soon as its guard holds. */
   readonly event: string;
-  /** The same for a reader: `after helloTimeout 5 s`, `wire fails`. */
-  readonly trigger: string;
-  /** The guard's name; `else` when only earlier candidates have a guard; empty when none has. */
-  readonly guard: string;
-  readonly actions: readonly string[];
   /** Paths of the states it leads to; none when it stays. */
   readonly targets: readonly string[];
   /** Its place among the transitions of its state for this event. */
   readonly candidate: number;
-}
-
-export interface ChartState {
-  readonly path: string;
-  readonly name: string;
-  readonly kind: StateKind;
-  readonly initial: boolean;
-  /** Names of the actors that run while the state lasts. */
-  readonly invokes: readonly string[];
-  readonly entry: readonly string[];
-  readonly exit: readonly string[];
-  /** Transitions that stay in the state. */
-  readonly stays: readonly ChartTransition[];
-  readonly states: readonly ChartState[];
-}
-
-/** The description of a machine before its layout. */
-export interface MachineDescription {
-  readonly name: string;
-  readonly title: string;
-  /** One sentence. */
-  readonly about: string;
-  readonly root: ChartState;
-  readonly transitions: readonly ChartTransition[];
-  /** The initial child of each compound state, both as paths. */
-  readonly begins: { readonly [path: string]: string };
-  /** Named delays and their defaults in milliseconds. */
-  readonly delays: { readonly [name: string]: number };
 }
 
 export interface Point {
@@ -87,10 +51,8 @@ export interface DrawnMark extends Box {
   readonly kind: 'initial' | 'any';
 }
 
-/** One arrow, with all transitions between the same two states. */
-export interface DrawnEdge {
-  readonly from: string;
-  readonly to: string;
+/** One arrow, with all transitions between the same two states. The page finds it by them. */
+export interface PageEdge {
   readonly points: readonly Point[];
   readonly label: Box | null;
   readonly lines: readonly ChartLine[];
@@ -100,44 +62,25 @@ export interface DrawnEdge {
   readonly isMain?: true;
 }
 
-export interface Drawing {
+export interface PageDrawing {
   readonly width: number;
   readonly height: number;
   /** Outer states first. */
   readonly states: readonly DrawnState[];
   readonly marks: readonly DrawnMark[];
-  readonly edges: readonly DrawnEdge[];
+  readonly edges: readonly PageEdge[];
 }
 
 /** `compact`: all states, and arrows without words between the outermost. `outline`: with events and guards. `full`: with actions, too. */
 export type ChartDetail = 'compact' | 'outline' | 'full';
 
 /** A machine with a layout for each `ChartDetail`. */
-export interface Chart {
+export interface PageChart {
   readonly name: string;
   readonly title: string;
   readonly about: string;
-  readonly delays: { readonly [name: string]: number };
-  readonly transitions: readonly ChartTransition[];
-  readonly begins: { readonly [path: string]: string };
-  readonly full: Drawing;
-  readonly outline: Drawing;
-  readonly compact: Drawing;
-}
-
-/** A transition without its words, which the lines of the drawings have already. */
-export type PageTransition = Omit<ChartTransition, 'trigger' | 'guard' | 'actions'>;
-
-/** The page finds an arrow by its transitions, and needs no names of its ends. */
-export type PageEdge = Omit<DrawnEdge, 'from' | 'to'>;
-
-export interface PageDrawing extends Omit<Drawing, 'edges'> {
-  readonly edges: readonly PageEdge[];
-}
-
-/** A chart as the page loads it. */
-export interface PageChart extends Omit<Chart, 'delays' | 'transitions' | ChartDetail> {
   readonly transitions: readonly PageTransition[];
+  readonly begins: { readonly [path: string]: string };
   readonly full: PageDrawing;
   readonly outline: PageDrawing;
   readonly compact: PageDrawing;

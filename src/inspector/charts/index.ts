@@ -1,9 +1,4 @@
-/**
- * The charts: their data, how a machine is described and laid out, and how the chart is drawn. Works in Node and in
- * a browser.
- */
+/** The data of the charts, and the sizes and shapes that the page shares with the build. */
 export type * from './chart.ts';
-export { describeMachine, type MachineNaming } from './describe-machine.ts';
-export { drawingAsSvg, drawSvg, pathData, placedLines, viewBox } from './draw-svg.ts';
-export { arranged, forPage, layOut } from './lay-out.ts';
-export { fontSize, laptopScale, nameHeight, padding } from './metrics.ts';
+export * from './geometry.ts';
+export * from './metrics.ts';

@@ -1,15 +1,16 @@
 /** A chart as one SVG document that needs nothing else: for documents and terminals. The page draws the same data live. */
-import type {
-  Chart,
-  ChartLine,
-  Drawing,
-  DrawnEdge,
-  DrawnMark,
-  DrawnState,
-  PageEdge,
-  Point,
-} from './chart.ts';
-import { fontSize, lineHeight, nameHeight, padding } from './metrics.ts';
+import {
+  type ChartLine,
+  type DrawnMark,
+  type DrawnState,
+  fontSize,
+  nameHeight,
+  type Point,
+  padding,
+  pathData,
+  placedLines,
+} from '../../src/inspector/charts/index.ts';
+import type { Chart, Drawing, DrawnEdge } from './chart.ts';
 
 const mainStroke = 'stroke="#1f2a25" stroke-width="3"';
 
@@ -32,44 +33,8 @@ export function drawingAsSvg(chart: Pick<Chart, 'title' | 'about'>, drawing: Dra
   ].join('\n');
 }
 
-export function viewBox({ width, height }: Drawing): string {
+function viewBox({ width, height }: Drawing): string {
   return `-8 -8 ${width + 16} ${height + 16}`;
-}
-
-/** The lines of a state or an arrow with their places: `x` is the left end and `y` the baseline. */
-export function placedLines(drawn: DrawnState | PageEdge): readonly (ChartLine & Point)[] {
-  const { x, y } = 'label' in drawn ? originInLabel(drawn) : originInState(drawn);
-  return drawn.lines.map((line, index) => ({ ...line, x, y: y + (index + 1) * lineHeight }));
-}
-
-function originInLabel({ label }: PageEdge): Point {
-  return { x: (label?.x ?? 0) + 4, y: (label?.y ?? 0) - 2 };
-}
-
-function originInState({ x, y, corner = { x, y: y + nameHeight } }: DrawnState): Point {
-  return { x: corner.x + padding, y: corner.y - 3 };
-}
-
-/** An orthogonal route with rounded corners. */
-export function pathData({ points }: Pick<DrawnEdge, 'points'>, radius = 5): string {
-  return points
-    .map((point, index) => {
-      const before = points[index - 1];
-      const after = points[index + 1];
-      if (before === undefined) return `M${point.x} ${point.y}`;
-      if (after === undefined) return `L${point.x} ${point.y}`;
-      const enter = towards(point, before, radius);
-      const leave = towards(point, after, radius);
-      return `L${enter.x} ${enter.y}Q${point.x} ${point.y} ${leave.x} ${leave.y}`;
-    })
-    .join('');
-}
-
-/** A point on the line from `corner` to `end`, at most half way. */
-function towards(corner: DrawnEdge['points'][number], end: DrawnEdge['points'][number], distance: number) {
-  const length = Math.hypot(end.x - corner.x, end.y - corner.y);
-  const share = length === 0 ? 0 : Math.min(distance, length / 2) / length;
-  return { x: corner.x + (end.x - corner.x) * share, y: corner.y + (end.y - corner.y) * share };
 }
 
 function state(drawn: DrawnState): string {

@@ -1,32 +1,25 @@
 /** Places a described machine on a plane: sizes from the text, positions and routes from ELK, which the caller brings. */
 import type { ELK, ElkExtendedEdge, ElkNode, LayoutOptions } from 'elkjs';
-import { arrangements } from './arrangements.ts';
-import type {
-  Box,
-  Chart,
-  ChartDetail,
-  ChartLine,
-  ChartState,
-  ChartTransition,
-  Drawing,
-  DrawnEdge,
-  DrawnMark,
-  DrawnState,
-  MachineDescription,
-  PageChart,
-  Point,
-} from './chart.ts';
 import {
   anyHeight,
   anyWidth,
+  type Box,
+  type ChartDetail,
+  type ChartLine,
+  type DrawnMark,
+  type DrawnState,
   gap,
   laptopScale,
   lineHeight,
   markSize,
   nameHeight,
+  type PageChart,
+  type Point,
   padding,
   textWidth,
-} from './metrics.ts';
+} from '../../src/inspector/charts/index.ts';
+import { arrangements } from './arrangements.ts';
+import type { Chart, ChartState, ChartTransition, Drawing, DrawnEdge, MachineDescription } from './chart.ts';
 
 export async function layOut(description: MachineDescription, elk: Pick<ELK, 'layout'>): Promise<Chart> {
   const { name, title, about, delays, transitions, begins } = description;
