@@ -9,11 +9,5 @@ export { InspectorError } from './inspector-error.ts';
 export { measureControl } from './measured-control.ts';
 export { PublishTimes } from './publish-times.ts';
 export { serveRemotePage } from './remote-page.ts';
-export {
-  type Inspector,
-  type InspectorOptions,
-  serveInspector,
-  serveMetrics,
-  serveTrace,
-} from './server.ts';
+export * from './server.ts';
 export { tokenFileName } from './token.ts';

@@ -1,48 +1,17 @@
 /** Runs local apps: their commands, rendered files, signals, restarts and secrets. */
 
 export { namedZone, systemTimeZone } from '../windows/time-zones.ts';
-export {
-  hoursAdvice,
-  readKnownHours,
-  splitSecretProblems,
-  windowProblems,
-} from '../windows/window-problems.ts';
+export * from '../windows/window-problems.ts';
 export type { ClosableChanges } from './changes/index.ts';
 export { modeInSeal } from './changes/index.ts';
-export {
-  appSignersBytesMax,
-  appSignersPath,
-  listRefusal,
-  listWrittenBy,
-  mayWriteList,
-  readAppSigners,
-  writtenListProblem,
-} from './definitions/app-signers.ts';
+export * from './definitions/app-signers.ts';
 export { assignedDefinition, followedBy, windowOfApp } from './definitions/assigned-definitions.ts';
-export {
-  type CheckedApps,
-  type CheckOptions,
-  checkApps,
-  checkInSteps,
-  findingOf,
-  type MembersProblem,
-  uncheckedFinding,
-} from './definitions/check-apps.ts';
+export * from './definitions/check-apps.ts';
 export { pathsOfCommand } from './definitions/command-paths.ts';
-export {
-  dataLosses,
-  dataWarnings,
-  droppedKeepWarnings,
-  keepDoubts,
-  ownerWarnings,
-} from './definitions/data-warnings.ts';
+export * from './definitions/data-warnings.ts';
 export { definitionDoubts } from './definitions/definition-doubts.ts';
 export { nameField } from './definitions/definition-fields.ts';
-export {
-  type DefinitionFile,
-  isWholeDefinition,
-  parseDefinitionFile,
-} from './definitions/definition-file.ts';
+export * from './definitions/definition-file.ts';
 export { definitionJsonSchema } from './definitions/definition-json-schema.ts';
 export { definitionNotes, mergeMarker, sourceModeNotes } from './definitions/definition-notes.ts';
 export {
@@ -51,20 +20,8 @@ export {
   definitionToJson,
 } from './definitions/definition-schema.ts';
 export { type ResolvedApp, resolveApp } from './definitions/resolve-app.ts';
-export {
-  checkAppValue,
-  isUnchangedSince,
-  nameProblem,
-  readSignableApp,
-  type SignableApp,
-  signedDefinitionProblem,
-  withPins,
-} from './definitions/signed-definition.ts';
-export {
-  fingerprintOfKeyFile,
-  signAppText,
-  verifySignedApp,
-} from './definitions/ssh-signatures.ts';
+export * from './definitions/signed-definition.ts';
+export * from './definitions/ssh-signatures.ts';
 export {
   renderTemplate,
   templateProblem,
