@@ -1,18 +1,17 @@
 /** Actions of a plan with which another machine takes the place of a hub. */
 import * as z from 'zod';
 import type { World } from '../world/world.ts';
+import type { InstructionOf } from './instruction-of.ts';
 
-export type HubInstruction =
-  /** Both processes die, and each machine gets the address of the other. */
-  | { readonly do: 'swap-addresses'; readonly node: number; readonly with: number }
-  /** The node, which is invited, joins by the leader's dial, as after `grove invite --at`. */
-  | { readonly do: 'join-dialled'; readonly node: number };
+type HubInstruction = InstructionOf<(typeof hubSchemas)[number]>;
 
 const at = z.number().min(0);
 const node = z.int().min(0);
 
 export const hubSchemas = [
+  /** Both processes die, and each machine gets the address of the other. */
   z.strictObject({ at, do: z.literal('swap-addresses'), node, with: node }),
+  /** The node, which is invited, joins by the leader's dial, as after `grove invite --at`. */
   z.strictObject({ at, do: z.literal('join-dialled'), node }),
 ] as const;
 

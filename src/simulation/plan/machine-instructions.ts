@@ -2,19 +2,18 @@
 import * as z from 'zod';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
+import type { InstructionOf } from './instruction-of.ts';
 
 /** The key that a modelled machine trusts. */
 export const shopKey = 'office';
 
-export type MachineInstruction =
-  | { readonly do: 'machine'; readonly node: number }
-  /** A process that is restarted within this time hangs until its next start. */
-  | { readonly do: 'machine-jam'; readonly node: number; readonly ms: number };
+type MachineInstruction = InstructionOf<(typeof machineSchemas)[number]>;
 
 const ofNode = { at: z.number().min(0), node: z.int().min(0) };
 
 export const machineSchemas = [
   z.strictObject({ ...ofNode, do: z.literal('machine') }),
+  /** A process that is restarted within this time hangs until its next start. */
   z.strictObject({ ...ofNode, do: z.literal('machine-jam'), ms: z.number().min(0).max(3_600_000) }),
 ] as const;
 

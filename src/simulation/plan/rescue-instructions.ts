@@ -4,24 +4,21 @@ import { foundingWork, joinInstead } from '../../../actors/index.ts';
 import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
+import type { InstructionOf } from './instruction-of.ts';
 
-export type RescueInstruction =
-  /** The node founds a new grove with the members of its own. The checks follow the new grove from then on. */
-  | { readonly do: 'found-again'; readonly node: number }
-  /** The node joins the newest grove in place of its own. `fails`: with a wrong leader in the invite. */
-  | { readonly do: 'join-instead'; readonly node: number; readonly fails?: boolean }
-  /** The node, which has a leader's key, invites `accomplice` if need be and names it as a standby. */
-  | { readonly do: 'name-accomplice'; readonly node: number; readonly accomplice: number }
-  /** The node, which has a leader's key, signs a payload with a field and a kind that no program knows. */
-  | { readonly do: 'sign-unknown'; readonly node: number };
+type RescueInstruction = InstructionOf<(typeof rescueSchemas)[number]>;
 
 const at = z.number().min(0);
 const node = z.int().min(0);
 
 export const rescueSchemas = [
+  /** The node founds a new grove with the members of its own. The checks follow the new grove from then on. */
   z.strictObject({ at, do: z.literal('found-again'), node }),
+  /** The node joins the newest grove in place of its own. `fails`: with a wrong leader in the invite. */
   z.strictObject({ at, do: z.literal('join-instead'), node, fails: z.boolean().optional() }),
+  /** The node, which has a leader's key, invites `accomplice` if need be and names it as a standby. */
   z.strictObject({ at, do: z.literal('name-accomplice'), node, accomplice: node }),
+  /** The node, which has a leader's key, signs a payload with a field and a kind that no program knows. */
   z.strictObject({ at, do: z.literal('sign-unknown'), node }),
 ] as const;
 

@@ -2,16 +2,7 @@
 import { newSecretValue } from '../checks/secret-only-for-readers.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { World } from '../world/world.ts';
-
-/** The leader gives a secret a new value. Without `for` and `forAll` the secret keeps its readers. */
-export interface SecretInstruction {
-  readonly do: 'secret';
-  readonly name: string;
-  readonly for?: readonly number[];
-  readonly forAll?: boolean;
-  /** Another node than the newest leader, which may believe that it leads. */
-  readonly node?: number;
-}
+import type { SecretInstruction } from './action.ts';
 
 export function setSecret(world: World, instruction: SecretInstruction): void {
   const named = instruction.for?.flatMap((number) => world.nodes[number]?.fingerprint ?? []) ?? null;

@@ -7,23 +7,13 @@ import { type AppDefinition, afterRestore } from '../../deploy/apps/rules/index.
 import type { HookRun } from '../../deploy/ports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
+import type { InstructionOf } from './instruction-of.ts';
 
 export const serviceApp = 'service';
 export const serviceFiles = ['/srv/service/one.conf', '/srv/service/two.conf'] as const;
 export const serviceParts = ['prepare', 'check', 'reload', 'health', 'files'] as const;
 
-export type ServiceInstruction = {
-  readonly node: number;
-} /** Applies the app. `broken`: with a wrong template and a command that always fails. `watched`: with `confirm.every`. */ & (
-  | { readonly do: 'service'; readonly link: boolean; readonly broken?: boolean; readonly watched?: boolean }
-  /** This command, or every write of the app's files and journal, fails for a while. */
-  | { readonly do: 'service-fault'; readonly part: (typeof serviceParts)[number]; readonly ms: number }
-  | { readonly do: 'service-edit' }
-  /** Somebody mistypes the app's definition file, or corrects it, and the node reads it. */
-  | { readonly do: 'service-file'; readonly refused: boolean }
-  /** Completes a `restore` as `seedling-ctl restore` does. A new machine has the distribution's files and no package. */
-  | { readonly do: 'service-restored'; readonly newMachine: boolean }
-);
+type ServiceInstruction = InstructionOf<(typeof serviceSchemas)[number]>;
 
 const time = z
   .number()
@@ -32,6 +22,7 @@ const time = z
 const ofNode = { at: time, node: z.int().min(0).max(1_000_000) };
 
 export const serviceSchemas = [
+  /** Applies the app. `broken`: with a wrong template and a command that always fails. `watched`: with `confirm.every`. */
   z.strictObject({
     ...ofNode,
     do: z.literal('service'),
@@ -39,9 +30,12 @@ export const serviceSchemas = [
     broken: z.boolean().optional(),
     watched: z.boolean().optional(),
   }),
+  /** This command, or every write of the app's files and journal, fails for a while. */
   z.strictObject({ ...ofNode, do: z.literal('service-fault'), part: z.enum(serviceParts), ms: time }),
   z.strictObject({ ...ofNode, do: z.literal('service-edit') }),
+  /** Somebody mistypes the app's definition file, or corrects it, and the node reads it. */
   z.strictObject({ ...ofNode, do: z.literal('service-file'), refused: z.boolean() }),
+  /** Completes a `restore` as `seedling-ctl restore` does. A new machine has the distribution's files and no package. */
   z.strictObject({ ...ofNode, do: z.literal('service-restored'), newMachine: z.boolean() }),
 ] as const;
 

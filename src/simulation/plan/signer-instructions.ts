@@ -2,12 +2,9 @@
 import * as z from 'zod';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { signedApp } from '../world/simulated-signers.ts';
+import type { InstructionOf } from './instruction-of.ts';
 
-export type SignerInstruction = {
-  readonly do: 'signers';
-  readonly node: number;
-  readonly keys: readonly string[];
-};
+type SignerInstruction = InstructionOf<typeof signerSchema>;
 
 export const signerSchema = z.strictObject({
   at: z.number().min(0),

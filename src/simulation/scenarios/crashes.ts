@@ -1,12 +1,12 @@
 /** Scenarios with crashes between any two steps of publishing, applying and running commands of apps. */
 import type { Action } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
-import type { CrashPoint } from '../world/simulated-disk.ts';
+import type { crashPoints } from '../world/simulated-disk.ts';
 import type { Scenario } from './scenario.ts';
 import { at, followers, publishes, second } from './steps.ts';
 
 interface Death {
-  readonly point: CrashPoint;
+  readonly point: (typeof crashPoints)[number];
   /** The process passes the crash point this many times before it dies there. */
   readonly after: number;
 }
