@@ -1,16 +1,14 @@
 /** The times at which peers reached each version, as this node saw them. */
 import { signal } from '@preact/signals';
-import { convergencePublishesMax, type FeedFrame, type Publish, type ReachedMark } from '../../contract.ts';
-import { onFrame, subscribe } from './feed.ts';
+import type { FeedFrame, Publish, ReachedMark } from '../../contract.ts';
+import { convergencePublishesMax } from '../../contract.ts';
+import { subscribe } from './feed.ts';
 
 /** Oldest first. */
 export const publishes = signal<readonly Publish[]>([]);
 
 export function followConvergence(ownFingerprint: string): () => void {
-  const stops = [onFrame((frame) => takeFrame(frame, ownFingerprint)), subscribe('convergence')];
-  return () => {
-    for (const stop of stops) stop();
-  };
+  return subscribe('convergence', (frame) => takeFrame(frame, ownFingerprint));
 }
 
 function takeFrame(frame: FeedFrame, own: string): void {

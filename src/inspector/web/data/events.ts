@@ -1,7 +1,7 @@
 /** The node's newest events, while a view shows them. */
 import { batch, signal } from '@preact/signals';
 import { type EventRecord, type FeedFrame, newestEventsMax, routineEventTypes } from '../../contract.ts';
-import { onFrame, rememberEvent, subscribe } from './feed.ts';
+import { rememberEvent, subscribe } from './feed.ts';
 
 /** Newest first. Routine events such as opened links have their own list, so that they cannot displace changes. */
 export const events = signal<readonly EventRecord[]>([]);
@@ -9,9 +9,9 @@ export const routineEvents = signal<readonly EventRecord[]>([]);
 export const areEventsLoaded = signal(false);
 
 export function followEvents(): () => void {
-  const stops = [onFrame(takeFrame), subscribe('events')];
+  const stop = subscribe('events', takeFrame);
   return () => {
-    for (const stop of stops) stop();
+    stop();
     areEventsLoaded.value = false;
   };
 }

@@ -45,18 +45,19 @@ export function openFeed(): void {
   connect();
 }
 
-/** Receives every frame until the returned function is called. */
-export function onFrame(listener: Listener): () => void {
+/** Receives every frame from now on. */
+export function onFrame(listener: Listener): void {
   listeners.add(listener);
-  return () => listeners.delete(listener);
 }
 
-/** Wants a channel until the returned function is called. */
-export function subscribe(channel: FeedChannel): () => void {
+/** Wants a channel, and receives every frame, until the returned function is called. */
+export function subscribe(channel: FeedChannel, listener: Listener): () => void {
+  listeners.add(listener);
   const count = wanted.get(channel) ?? 0;
   wanted.set(channel, count + 1);
   if (count === 0) sayIfShown(subscription(channel));
   return () => {
+    listeners.delete(listener);
     const left = (wanted.get(channel) ?? 1) - 1;
     if (left > 0) wanted.set(channel, left);
     else {

@@ -14,10 +14,7 @@ onFrame(({ type }) => {
 });
 
 export function followMachines(): () => void {
-  const stops = [onFrame(takeFrame), subscribe('machines')];
-  return () => {
-    for (const stop of stops) stop();
-  };
+  return subscribe('machines', takeFrame);
 }
 
 function takeFrame(frame: FeedFrame): void {

@@ -17,17 +17,13 @@ export type Answer<Result> =
 export async function request<Name extends MethodName>(
   method: Name,
   params?: RequestOf<Name>,
-  /** After which the node counts as unreachable. Without it the answer is waited for: a change may wait inside the node. */
-  timeoutMs: number | null = null,
 ): Promise<Answer<ResultOf<Name>>> {
-  const post = (signal: AbortSignal | null) =>
-    fetchJson<OperatorAnswer>('/api/request', {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ method, params }),
-      signal,
-    });
-  const answer = await (timeoutMs === null ? post(null) : withTimeout(timeoutMs, post));
+  // Without a time-out, because a change may wait inside the node.
+  const answer = await fetchJson<OperatorAnswer>('/api/request', {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ method, params }),
+  });
   if (!answer.ok) return answer;
   return 'error' in answer.value
     ? { ok: false, refusal: answer.value.error }
