@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { App } from '../data/node.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { closeDialog, showDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -17,7 +18,7 @@ export function CreateAppDialog() {
   const { app, names, command } = draft.typed;
   const change = (changed: Partial<typeof draft.typed>): void => draft.change({ ...draft.typed, ...changed });
   return (
-    <Dialog title="Create an app" close={closeDialog}>
+    <Dialog title="Create an app">
       <ActionForm
         method="/apps/create"
         params={() => ({
@@ -76,62 +77,54 @@ export function SetAppParamDialog({ app, param }: SetAppParamDialogProps) {
   const [value, setValue] = useState(begin);
   const [isEmptyMeant, meanEmpty] = useState(param.isSet && begin === '' && !isSecret);
   return (
-    <Dialog title={`Set ${name} of ${app}`} close={closeDialog}>
-      <ActionForm
-        method="/apps/params/set"
-        params={() => ({ app, name, value })}
-        submit="Set"
-        cancel={closeDialog}
-        done={() => {
-          notify(`${name} of ${app} is set on this node.`);
-          closeDialog();
-        }}
-      >
-        {isSecret ? (
-          <SecretEditor
-            label="Value"
-            value={value}
-            change={setValue}
-            hint="Kept encrypted on this node, and shown nowhere."
-          />
-        ) : (
-          <ValueEditor
-            label="Value"
-            name={name}
-            value={value}
-            change={setValue}
-            present={param.value}
-            whySecret="It is kept and shown as plain text: give the app param the kind password in the definition of the app."
-            isEmptyMeant={isEmptyMeant}
-            meanEmpty={meanEmpty}
-          />
-        )}
-      </ActionForm>
-    </Dialog>
+    <ChangeDialog
+      title={`Set ${name} of ${app}`}
+      method="/apps/params/set"
+      params={() => ({ app, name, value })}
+      submit="Set"
+      expects={false}
+      said={() => `${name} of ${app} is set on this node.`}
+    >
+      {isSecret ? (
+        <SecretEditor
+          label="Value"
+          value={value}
+          change={setValue}
+          hint="Kept encrypted on this node, and shown nowhere."
+        />
+      ) : (
+        <ValueEditor
+          label="Value"
+          name={name}
+          value={value}
+          change={setValue}
+          present={param.value}
+          whySecret="It is kept and shown as plain text: give the app param the kind password in the definition of the app."
+          isEmptyMeant={isEmptyMeant}
+          meanEmpty={meanEmpty}
+        />
+      )}
+    </ChangeDialog>
   );
 }
 
 export function RemoveAppDialog({ app }: { readonly app: App }) {
   const name = app.app;
   return (
-    <Dialog title={`Remove the app ${name}`} close={closeDialog}>
-      <ActionForm
-        method="/apps/remove"
-        params={() => ({ app: name })}
-        submit={`Remove ${name}`}
-        dangerous
-        cancel={closeDialog}
-        done={() => {
-          notify(`The app ${name} is removed from this node.`);
-          closeDialog();
-        }}
-      >
-        <p>
-          The node deletes the app’s values and runs, and its app params stop following. Its files and its
-          program stay as they are.
-        </p>
-      </ActionForm>
-    </Dialog>
+    <ChangeDialog
+      title={`Remove the app ${name}`}
+      method="/apps/remove"
+      params={() => ({ app: name })}
+      submit={`Remove ${name}`}
+      dangerous
+      expects={false}
+      said={() => `The app ${name} is removed from this node.`}
+    >
+      <p>
+        The node deletes the app’s values and runs, and its app params stop following. Its files and its
+        program stay as they are.
+      </p>
+    </ChangeDialog>
   );
 }
 

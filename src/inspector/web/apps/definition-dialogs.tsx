@@ -35,7 +35,7 @@ export function CreateAppFromDialog() {
   const draft = useDraft('create app from text', '');
   const { typed: text, change: setText } = draft;
   return (
-    <Dialog title="Create an app from a file" close={closeDialog}>
+    <Dialog title="Create an app from a file">
       <ActionForm
         method="/apps/create-from"
         params={() => ({ text })}
@@ -74,7 +74,7 @@ export function ChangeAppDialog({ app }: { readonly app: ShownApp }) {
   const preview = previewed?.of === text ? previewed.preview : null;
   const isReady = preview?.app === name;
   return (
-    <Dialog title={`Change the app ${name}`} close={closeDialog}>
+    <Dialog title={`Change the app ${name}`}>
       <ActionForm
         method="/apps/apply"
         params={() => ({ text, dry_run: !isReady })}

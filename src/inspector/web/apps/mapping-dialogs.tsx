@@ -1,13 +1,10 @@
 /** The dialogs for letting an app param follow a param, and for ending that. */
 
 import { useState } from 'preact/hooks';
-import { notify } from '../app/notices.tsx';
 import { appsQuery, type Mapping } from '../data/node.ts';
-import { closeDialog } from '../grove/dialog-state.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { isSecret } from '../params/typed-value.ts';
 import { valuesQuery } from '../params/values.ts';
-import { ActionForm } from '../parts/action-form.tsx';
-import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { appParams } from './app-fields.ts';
 import { shownApp } from './shown-app.ts';
@@ -28,69 +25,59 @@ export function MapDialog() {
   const [chosenGroveParam, setGroveParam] = useState('');
   const groveParam = (fitting.find(({ name }) => name === chosenGroveParam) ?? fitting[0])?.name ?? '';
   return (
-    <Dialog title="Follow a param" close={closeDialog}>
-      <ActionForm
-        method="/grove/map"
-        params={() => ({ app: chosenApp, app_param: appParam, grove_param: groveParam })}
-        submit="Follow"
-        disabled={appParam === '' || groveParam === ''}
-        cancel={closeDialog}
-        done={() => {
-          notify(`${chosenApp}: ${appParam} follows ${groveParam} now.`);
-          closeDialog();
-        }}
-      >
-        <p>
-          The app on this node gets the grove’s value, now and whenever it changes. You cannot set the app
-          param by hand while it follows.
-        </p>
-        <Field label="App" kind="choice" choices={names} value={chosenApp} change={setApp} required />
-        <Field
-          label="App param"
-          kind="choice"
-          choices={(free ?? []).map(({ name }) => name)}
-          value={appParam}
-          change={setParam}
-          required
-          {...(free?.length === 0
-            ? { hint: `Every app param of ${chosenApp} follows a param already.` }
-            : {})}
-        />
-        <Field
-          label="Param of the grove"
-          kind="choice"
-          choices={fitting.map(({ name }) => name)}
-          value={groveParam}
-          change={setGroveParam}
-          required
-          {...(fitting.length < params.length
-            ? { hint: 'Secrets of the grove are offered for secret app params only.' }
-            : {})}
-        />
-      </ActionForm>
-    </Dialog>
+    <ChangeDialog
+      title="Follow a param"
+      method="/grove/map"
+      params={() => ({ app: chosenApp, app_param: appParam, grove_param: groveParam })}
+      submit="Follow"
+      disabled={appParam === '' || groveParam === ''}
+      expects={false}
+      said={() => `${chosenApp}: ${appParam} follows ${groveParam} now.`}
+    >
+      <p>
+        The app on this node gets the grove’s value, now and whenever it changes. You cannot set the app param
+        by hand while it follows.
+      </p>
+      <Field label="App" kind="choice" choices={names} value={chosenApp} change={setApp} required />
+      <Field
+        label="App param"
+        kind="choice"
+        choices={(free ?? []).map(({ name }) => name)}
+        value={appParam}
+        change={setParam}
+        required
+        {...(free?.length === 0 ? { hint: `Every app param of ${chosenApp} follows a param already.` } : {})}
+      />
+      <Field
+        label="Param of the grove"
+        kind="choice"
+        choices={fitting.map(({ name }) => name)}
+        value={groveParam}
+        change={setGroveParam}
+        required
+        {...(fitting.length < params.length
+          ? { hint: 'Secrets of the grove are offered for secret app params only.' }
+          : {})}
+      />
+    </ChangeDialog>
   );
 }
 
 export function UnmapDialog({ mapping }: { readonly mapping: Mapping }) {
   const { app, app_param, grove_param } = mapping;
   return (
-    <Dialog title={`${app}: stop following ${grove_param}`} close={closeDialog}>
-      <ActionForm
-        method="/grove/unmap"
-        params={() => ({ app, app_param })}
-        submit="Stop following"
-        dangerous
-        cancel={closeDialog}
-        done={() => {
-          notify(`${app}: ${app_param} no longer follows ${grove_param}.`);
-          closeDialog();
-        }}
-      >
-        <p>
-          {app_param} keeps the value it has and no longer follows <strong>{grove_param}</strong>.
-        </p>
-      </ActionForm>
-    </Dialog>
+    <ChangeDialog
+      title={`${app}: stop following ${grove_param}`}
+      method="/grove/unmap"
+      params={() => ({ app, app_param })}
+      submit="Stop following"
+      dangerous
+      expects={false}
+      said={() => `${app}: ${app_param} no longer follows ${grove_param}.`}
+    >
+      <p>
+        {app_param} keeps the value it has and no longer follows <strong>{grove_param}</strong>.
+      </p>
+    </ChangeDialog>
   );
 }

@@ -4,7 +4,7 @@ import { shortFingerprint } from '../../../protocol/index.ts';
 import { releaseTitle } from '../../../text/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { query } from '../data/query.ts';
-import { closeDialog, type OpenDialog } from '../grove/dialog-state.ts';
+import type { OpenDialog } from '../grove/dialog-state.ts';
 import { GoingBack } from '../history/going-back.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
@@ -24,7 +24,7 @@ function leadersChoice(preview: ResultOf<'/grove/rollback'> | null): string {
 // w[impl view.releases]
 export function RollbackDialog({ app, advised }: Opened) {
   return (
-    <Dialog title={`Roll back ${app}`} close={closeDialog}>
+    <Dialog title={`Roll back ${app}`}>
       <Loaded of={query('/grove/releases', { app })} what={`the releases of ${app}`}>
         {(known) => <RollbackForm {...known} advised={advised} />}
       </Loaded>

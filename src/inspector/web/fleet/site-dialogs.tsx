@@ -3,7 +3,6 @@ import '../styles/fleet.css';
 import { useState } from 'preact/hooks';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
-import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 
@@ -33,7 +32,7 @@ export function RestartDialog({ app, member }: SiteProps) {
 export function DiagnoseDialog({ app, member }: SiteProps) {
   const [diagnosis, setDiagnosis] = useState<ResultOf<'/grove/diagnose'> | null>(null);
   return (
-    <Dialog title={`Diagnose ${app} on ${member.label}`} close={closeDialog}>
+    <Dialog title={`Diagnose ${app} on ${member.label}`}>
       <ActionForm
         method="/grove/diagnose"
         params={() => ({ app, on: member.fingerprint })}

@@ -36,7 +36,7 @@ export function ChangeDialog<Name extends MethodName>({
 }: ChangeDialogProps<Name>) {
   const basis = useBasis();
   return (
-    <Dialog title={title} close={closeDialog}>
+    <Dialog title={title}>
       <ActionForm
         {...props}
         {...(expects ? basis : {})}

@@ -1,7 +1,7 @@
 /** Makes the params what they were at a version, as `seedling-ctl revert` does, after showing what that changes. */
 
 import { useState } from 'preact/hooks';
-import { closeDialog, type RevertTarget, revertTitle } from '../grove/dialog-state.ts';
+import { type RevertTarget, revertTitle } from '../grove/dialog-state.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Tick } from '../parts/tick.tsx';
 import { GoingBack } from './going-back.tsx';
@@ -25,7 +25,7 @@ export function RevertDialog({ seq, hash, names = [], level }: RevertDialogProps
     ...(groups ? { groups } : {}),
   };
   return (
-    <Dialog title={title} close={closeDialog}>
+    <Dialog title={title}>
       <GoingBack method="/grove/revert" wanted={wanted} submit="Revert" message={title}>
         {(preview) => {
           const changedSecrets = namesOf(preview?.secrets_changed);

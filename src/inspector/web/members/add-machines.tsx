@@ -37,7 +37,7 @@ const lifetimes: { readonly [text: string]: number } = {
 export function AddMachinesDialog() {
   const [created, setCreated] = useState<Created | null>(null);
   return (
-    <Dialog title="Add machines" close={closeDialog}>
+    <Dialog title="Add machines">
       {created === null ? <TokenForm done={setCreated} /> : <Paste created={created} />}
     </Dialog>
   );

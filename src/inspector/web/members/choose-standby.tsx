@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { findCharactersMax } from '../../contract.ts';
 import { isStandby, membersPageQuery, status } from '../data/node.ts';
-import { closeDialog, openDialog } from '../grove/dialog-state.ts';
+import { openDialog } from '../grove/dialog-state.ts';
 import { useDebounced } from '../parts/debounce.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
@@ -15,7 +15,7 @@ export function ChooseStandbyDialog() {
   const find = useDebounced(typed).slice(0, findCharactersMax);
   const reading = useLast(membersPageQuery({ find, state: 'follows', limit: offeredMax }));
   return (
-    <Dialog title="Choose a standby" close={closeDialog}>
+    <Dialog title="Choose a standby">
       <p>
         A standby can take over if this machine is lost. Choose a member that is always on and that others can
         reach.

@@ -28,7 +28,7 @@ export function InviteDialog() {
   const replacement = useReplacement(fingerprint, label);
   if (invited !== null) return <Invitation label={label} invited={invited} />;
   return (
-    <Dialog title="Invite a node" close={closeDialog}>
+    <Dialog title="Invite a node">
       <ActionForm
         method="/grove/invite"
         params={() => ({ fingerprint: fingerprint.trim(), label: label.trim(), ...replacement.params })}
@@ -76,7 +76,7 @@ export function InvitationDialog({ member }: { readonly member: Member }) {
   }, [fingerprint, label]);
   if (invited !== null) return <Invitation label={label} invited={invited} />;
   return (
-    <Dialog title={`The invite of ${label}`} close={closeDialog}>
+    <Dialog title={`The invite of ${label}`}>
       {refusal === null ? <p>Asking the node…</p> : <Refusal refusal={refusal} />}
     </Dialog>
   );
@@ -85,7 +85,7 @@ export function InvitationDialog({ member }: { readonly member: Member }) {
 function Invitation({ label, invited }: { readonly label: string; readonly invited: Invited }) {
   const { invite } = invited;
   return (
-    <Dialog title={`${label} is invited`} close={closeDialog}>
+    <Dialog title={`${label} is invited`}>
       {invite === null ? (
         <p>
           No address of this node can be reached from elsewhere, so there is no invite to copy. Start the node

@@ -24,7 +24,7 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
   // The parts are folded away, so text that was left there must not spoil an invite.
   const hasParts = invite.trim() === '' && Object.values(parts).some((part) => part !== '');
   return (
-    <Dialog title={instead ? 'Join another grove instead' : 'Join with an invite'} close={closeDialog}>
+    <Dialog title={instead ? 'Join another grove instead' : 'Join with an invite'}>
       <ActionForm
         method="/grove/join"
         params={() => ({

@@ -230,7 +230,7 @@ function FoundAgainDialog() {
   const [founded, setFounded] = useState<Founded | null>(null);
   if (founded !== null) return <FoundedDialog {...founded} />;
   return (
-    <Dialog title="Found the grove again" close={closeDialog}>
+    <Dialog title="Found the grove again">
       <ActionForm
         method="/grove/found-again"
         params={() => ({})}
@@ -261,7 +261,7 @@ function FoundedDialog({
 }: Founded) {
   const command = `seedling-ctl join --instead ${invite}`;
   return (
-    <Dialog title="This node leads the new grove" close={closeDialog}>
+    <Dialog title="This node leads the new grove">
       <p>It has {count} members and all params. The other members have to join it.</p>
       {leftOut.length > 0 && <p>Left out: {leftOut.map(({ label }) => label).join(', ')}.</p>}
       {back.length > 0 && (

@@ -64,7 +64,7 @@ export function SetDialog({
   const chosenReaders =
     chosen === undefined || !hasReaders ? {} : chosen === null ? { for_all: true } : { for: chosen };
   return (
-    <Dialog title={given === '' ? 'Set a param' : `Change ${given}`} close={closeDialog}>
+    <Dialog title={given === '' ? 'Set a param' : `Change ${given}`}>
       <ActionForm
         method="/grove/params/set"
         params={() => ({
@@ -169,7 +169,7 @@ export function UnsetDialog({ value }: { readonly value: Value }) {
   const [options, setOptions] = useState(plainPublish);
   const { name } = value;
   return (
-    <Dialog title={`Unset ${name}${forLevel(value)}`} close={closeDialog}>
+    <Dialog title={`Unset ${name}${forLevel(value)}`}>
       <ActionForm
         method="/grove/params/unset"
         params={() => ({ name, ...levelParams(value), ...optionParams(options) })}

@@ -33,7 +33,7 @@ export function SeveralDialog() {
   const setRows = (next: Row[]) => draft.change({ rows: next, options });
   const filled = rows.filter(isFilled);
   return (
-    <Dialog title="Change several params" close={closeDialog}>
+    <Dialog title="Change several params">
       <ActionForm
         method="/grove/params/apply"
         params={() => ({ ...changesOf(filled), ...optionParams(options), dry_run: false })}

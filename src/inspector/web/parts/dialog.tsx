@@ -4,11 +4,11 @@
  */
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { closeDialog } from '../grove/dialog-state.ts';
 import { Icon } from './icon.tsx';
 
 interface DialogProps {
   readonly title: string;
-  readonly close: () => void;
   readonly children: ComponentChildren;
 }
 
@@ -18,7 +18,7 @@ const firstToFill = ['input', 'textarea', 'select']
 const firstToPress = '.form-actions button:not(:disabled)';
 
 // w[impl view.access]
-export function Dialog({ title, close, children }: DialogProps) {
+export function Dialog({ title, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const isGone = useRef(false);
   const id = useId();
@@ -38,7 +38,7 @@ export function Dialog({ title, close, children }: DialogProps) {
     };
   }, []);
   return (
-    <dialog ref={element} aria-labelledby={id} onClose={() => isGone.current || close()}>
+    <dialog ref={element} aria-labelledby={id} onClose={() => isGone.current || closeDialog()}>
       <div class="dialog-body">
         <header>
           <h2 id={id}>{title}</h2>
