@@ -5,6 +5,7 @@ import type { MemberName, ResultOf } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { query } from '../data/query.ts';
 import type { Membership } from '../grove/leader-only.tsx';
+import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { momentText } from '../parts/time.tsx';
 import { AppLine, AppsTable } from './app-line.tsx';
@@ -40,15 +41,14 @@ export function MemberApps({ member, status }: { readonly member: MemberName; re
       </dd>
       <dt>Host name</dt>
       <dd class="wrap">{shown && (shown.hostname ?? <span class="faint">not reported</span>)}</dd>
-      <dt>Addresses</dt>
-      <dd>
+      <Fact name="Addresses">
         <code class="wrap">{shown && (shown.addresses.join(', ') || 'none known')}</code>
         {shown?.heard_through != null && (
           <span class="faint">
             ; heard through <bdi>{shown.heard_through}</bdi>
           </span>
         )}
-      </dd>
+      </Fact>
     </>
   );
 }

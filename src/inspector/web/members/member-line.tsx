@@ -9,6 +9,7 @@ import { Advice } from '../grove/advice.tsx';
 import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
 import { leads, type Membership } from '../grove/leader-only.tsx';
 import { ShortHex } from '../parts/copy.tsx';
+import { Fact } from '../parts/fact.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { capitalised } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
@@ -95,26 +96,18 @@ function Details({ member, status }: MemberProps) {
     <div class="unfolded">
       <dl class="details">
         {reason !== null && reason !== text && !explained.has(member.stand) && (
-          <>
-            <dt>Why</dt>
-            <dd>{reason}</dd>
-          </>
+          <Fact name="Why">{reason}</Fact>
         )}
         {next !== null && (
-          <>
-            <dt>What to do</dt>
-            <dd>
-              <Advice text={capitalised(next)} actions={member.actions} member={member} />
-            </dd>
-          </>
+          <Fact name="What to do">
+            <Advice text={capitalised(next)} actions={member.actions} member={member} />
+          </Fact>
         )}
         {member.stand !== 'revoked' && <MemberApps member={member} status={status} />}
-        <dt>Has</dt>
-        <dd>
+        <Fact name="Has">
           {seq === null ? <span class="faint">no version that this node knows of</span> : `version ${seq}`}
-        </dd>
-        <dt>Last heard</dt>
-        <dd>
+        </Fact>
+        <Fact name="Last heard">
           {fingerprint === status.own_fp ? (
             'now'
           ) : heard_at === null && member.stand !== 'invited' ? (
@@ -122,11 +115,10 @@ function Details({ member, status }: MemberProps) {
           ) : (
             <Ago time={heard_at} />
           )}
-        </dd>
-        <dt>Fingerprint</dt>
-        <dd>
+        </Fact>
+        <Fact name="Fingerprint">
           <ShortHex hex={fingerprint} what={`the fingerprint of ${label}`} />
-        </dd>
+        </Fact>
         {peer !== undefined && (
           <>
             <dt>Link</dt>

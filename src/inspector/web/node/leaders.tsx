@@ -3,6 +3,7 @@ import type { MethodName } from '../../contract.ts';
 import { can, isHandedOver, nameOf, type Succession, successionQuery } from '../data/node.ts';
 import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
 import type { Membership } from '../grove/leader-only.tsx';
+import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 
 export function Leaders({ status }: { readonly status: Membership }) {
@@ -33,13 +34,11 @@ function Who({ status, succession: { standbys, recovery_key, can_still_lead = []
   const others = can_still_lead.filter(({ is_destroyed }) => !is_destroyed);
   return (
     <dl class="details">
-      <dt>Leader</dt>
-      <dd>
+      <Fact name="Leader">
         <bdi>{nameOf(status.leader_fp)}</bdi>
         {status.leader_fp === status.own_fp && <span class="faint"> (this node)</span>}
-      </dd>
-      <dt>Standbys</dt>
-      <dd>
+      </Fact>
+      <Fact name="Standbys">
         {standbys.length === 0 &&
           (others.length > 0 ? 'None.' : 'None: no member may take over if the leader is lost.')}
         <ol>
@@ -50,31 +49,29 @@ function Who({ status, succession: { standbys, recovery_key, can_still_lead = []
             </li>
           ))}
         </ol>
-      </dd>
+      </Fact>
       {others.length > 0 && (
-        <>
-          <dt>Can take over too</dt>
-          <dd>
-            {others.map(({ fingerprint, label, why, is_member }) => (
-              <p key={fingerprint}>
-                <bdi>{label ?? nameOf(fingerprint)}</bdi>
-                {!is_member && ' (revoked)'},{' '}
-                {why === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader'}, and
-                without the recovery key.
-              </p>
-            ))}
-            <p>
-              To end that, take over on the leader with the recovery key:{' '}
-              <code>seedling-ctl take-over --recovery-key FILE</code>{' '}
-              {status.role === 'leader' && recovery_key !== null && (
-                <Open dialog={{ kind: 'take-over' }} method="/grove/take-over" text="Use the recovery key…" />
-              )}
+        <Fact name="Can take over too">
+          {others.map(({ fingerprint, label, why, is_member }) => (
+            <p key={fingerprint}>
+              <bdi>{label ?? nameOf(fingerprint)}</bdi>
+              {!is_member && ' (revoked)'},{' '}
+              {why === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader'}, and
+              without the recovery key.
             </p>
-          </dd>
-        </>
+          ))}
+          <p>
+            To end that, take over on the leader with the recovery key:{' '}
+            <code>seedling-ctl take-over --recovery-key FILE</code>{' '}
+            {status.role === 'leader' && recovery_key !== null && (
+              <Open dialog={{ kind: 'take-over' }} method="/grove/take-over" text="Use the recovery key…" />
+            )}
+          </p>
+        </Fact>
       )}
-      <dt>Recovery key</dt>
-      <dd>{recovery_key === null ? 'None yet.' : 'The grove has one: with it, any member can take over.'}</dd>
+      <Fact name="Recovery key">
+        {recovery_key === null ? 'None yet.' : 'The grove has one: with it, any member can take over.'}
+      </Fact>
     </dl>
   );
 }

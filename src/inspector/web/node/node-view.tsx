@@ -1,7 +1,6 @@
 /** This node: what it is, who leads its grove now and next, its apps, and what happened on it. */
 import { spanText } from '../../../text/index.ts';
 import '../styles/node.css';
-import type { ComponentChildren } from 'preact';
 import { addressOf } from '../app/route.ts';
 import { AppsSection } from '../apps/apps-section.tsx';
 import { can, othersCount, ownName, type ServerStatus, serverQuery } from '../data/node.ts';
@@ -10,6 +9,7 @@ import { openDialog } from '../grove/dialog-state.ts';
 import { Find } from '../grove/find.tsx';
 import { Problems } from '../overview/problems.tsx';
 import { ShortHex } from '../parts/copy.tsx';
+import { Fact } from '../parts/fact.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { View } from '../parts/view.tsx';
@@ -96,14 +96,5 @@ function Facts({ server }: { readonly server: ServerStatus }) {
         )}
       </div>
     </section>
-  );
-}
-
-function Fact({ name, children }: { readonly name: string; readonly children: ComponentChildren }) {
-  return (
-    <>
-      <dt>{name}</dt>
-      <dd>{children}</dd>
-    </>
   );
 }

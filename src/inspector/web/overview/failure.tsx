@@ -5,6 +5,7 @@ import type { MemberName, SharedFailure } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { query } from '../data/query.ts';
 import { Advice } from '../grove/advice.tsx';
+import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { capitalised } from '../parts/sentence.tsx';
 
@@ -25,30 +26,22 @@ export function Failure({
         <strong>{text}</strong>
       </p>
       <dl>
-        <dt>Cause</dt>
-        <dd>
+        <Fact name="Cause">
           {cause}
           {hasDetails && first && <Printed failure={failure} member={first} />}
-        </dd>
-        <dt>Next</dt>
-        <dd>
+        </Fact>
+        <Fact name="Next">
           <Advice text={capitalised(next ?? 'wait')} actions={actions} member={first} />
-        </dd>
+        </Fact>
         {way_back?.next && (
-          <>
-            <dt>Or</dt>
-            <dd>
-              <Advice text={capitalised(way_back.next)} actions={way_back.actions} member={first} />
-            </dd>
-          </>
+          <Fact name="Or">
+            <Advice text={capitalised(way_back.next)} actions={way_back.actions} member={first} />
+          </Fact>
         )}
         {way_back === undefined && cause_seq !== undefined && (
-          <>
-            <dt>Or</dt>
-            <dd>
-              <Advice {...ctlStep('undo', String(cause_seq))} />
-            </dd>
-          </>
+          <Fact name="Or">
+            <Advice {...ctlStep('undo', String(cause_seq))} />
+          </Fact>
         )}
       </dl>
       {hasDetails && (
