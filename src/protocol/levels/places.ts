@@ -149,7 +149,7 @@ export function onLevels<Entry extends Place>(
   levels: readonly (string | undefined)[],
 ): readonly Entry[] {
   if (list === undefined) return [];
-  const index = byLevel(list) as ReadonlyMap<string | undefined, Entry[]>;
+  const index = byLevel(list) as ReadonlyMap<string | undefined, readonly [Entry, ...Entry[]]>;
   return ([] as Entry[]).concat(...levels.map((level) => index.get(level) ?? []));
 }
 
@@ -158,12 +158,11 @@ const byLevel = memoized((list: readonly Place[]) => groupedBy(list, ({ on }) =>
 export function groupedBy<Entry, Key>(
   list: readonly Entry[],
   keyOf: (entry: Entry) => Key,
-): ReadonlyMap<Key, readonly Entry[]> {
-  const groups = new Map<Key, Entry[]>();
+): ReadonlyMap<Key, readonly [Entry, ...Entry[]]> {
+  const groups = new Map<Key, [Entry, ...Entry[]]>();
   for (const entry of list) {
-    const group = groups.get(keyOf(entry));
-    if (group === undefined) groups.set(keyOf(entry), [entry]);
-    else group.push(entry);
+    const key = keyOf(entry);
+    if (groups.get(key)?.push(entry) === undefined) groups.set(key, [entry]);
   }
   return groups;
 }

@@ -4,7 +4,7 @@
  */
 import { describePlace } from '../levels/level-rules.ts';
 import { levelSecrets } from '../levels/level-secrets.ts';
-import { placeKey } from '../levels/places.ts';
+import { groupedBy, placeKey } from '../levels/places.ts';
 import { isFingerprint } from '../payload/names.ts';
 import type { Member, Payload, SealedValue, Secret } from '../types.ts';
 import { readersOf, secretsOf } from './secrets.ts';
@@ -24,10 +24,7 @@ export interface Exposure {
 
 /** The secrets of all levels by their place, which also has the secret under trial. The key of the grove's secret is its name. */
 export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
-  const secrets = new Map<string, readonly SealedValue[]>();
-  for (const secret of [...secretsOf(payload), ...levelSecrets(payload)])
-    secrets.set(keyOf(secret), [...(secrets.get(keyOf(secret)) ?? []), secret]);
-  return secrets;
+  return groupedBy<SealedValue, string>([...secretsOf(payload), ...levelSecrets(payload)], keyOf);
 }
 
 export function describeSecretKey(payload: Payload, key: string): string {

@@ -1,6 +1,7 @@
 /** The view of the grove's params: which members have which value, and why. */
 import '../styles/params.css';
 import { useEffect, useId, useState } from 'preact/hooks';
+import { groupedBy } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { membersQuery } from '../data/node.ts';
@@ -103,12 +104,7 @@ function Params({ known }: { readonly known: Membership }) {
 }
 
 function byName(values: readonly Value[]): readonly (readonly [string, readonly Value[]])[] {
-  const lists = new Map<string, Value[]>();
-  for (const value of values) {
-    if (!lists.has(value.name)) lists.set(value.name, []);
-    lists.get(value.name)?.push(value);
-  }
-  return [...lists].toSorted(([a], [b]) => naturalOrder(a, b));
+  return [...groupedBy(values, ({ name }) => name)].toSorted(([a], [b]) => naturalOrder(a, b));
 }
 
 /** Narrows the list to the values that one member or group has. The names are loaded when the field is first used. */
