@@ -9,7 +9,7 @@ import { operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
 let grove: TestGrove;
 beforeEach(() => {
-  grove = new TestGrove();
+  grove = new TestGrove({ isBare: true });
 });
 afterEach(() => grove.close());
 

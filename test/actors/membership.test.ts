@@ -7,7 +7,7 @@ import { operator, signerOf, TestGrove, type TestNode, until } from './test-grov
 
 let grove: TestGrove;
 beforeEach(() => {
-  grove = new TestGrove();
+  grove = new TestGrove({ isBare: true });
 });
 afterEach(() => grove.close());
 

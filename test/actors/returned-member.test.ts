@@ -9,7 +9,7 @@ import { signerOf, TestGrove, type TestNode } from './test-grove.ts';
 
 let grove: TestGrove;
 beforeEach(() => {
-  grove = new TestGrove();
+  grove = new TestGrove({ isBare: true });
 });
 afterEach(() => grove.close());
 

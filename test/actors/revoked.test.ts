@@ -5,7 +5,7 @@ import { lookAtCommits, TestGrove, type TestNode } from './test-grove.ts';
 
 let grove: TestGrove;
 beforeEach(() => {
-  grove = new TestGrove();
+  grove = new TestGrove({ isBare: true });
 });
 afterEach(() => grove.close());
 

@@ -1,8 +1,9 @@
-/** Whole nodes, everything real but the network and the clock: `createDeploySystem` on SQLite, stepped by hand. */
+/** Whole nodes, everything real but the network and the clock: the actors on SQLite, stepped by hand. */
 
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
 import type { SettledRequest } from '../../actors/index.ts';
+import { createGroveSystem } from '../../actors/index.ts';
 import type { ActorFailure } from '../../machines/index.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
 import { findProblems } from '../../src/daemon/problems/problems.ts';
@@ -119,6 +120,12 @@ export class TestGrove {
   draws = 0;
   readonly #nodes = new Set<TestNode>();
   readonly #directories: string[] = [];
+  /** The nodes run without deploying, and their `system` lacks its members. */
+  readonly isBare: boolean;
+
+  constructor({ isBare = false } = {}) {
+    this.isBare = isBare;
+  }
 
   /** A node that starts now. The same number is the same key and address, whatever it holds. */
   node(number: number, options: NodeOptions = {}): TestNode {
@@ -200,7 +207,8 @@ export class TestNode {
     this.transport = grove.network.attach(signer.fingerprint, addressOf(number));
     this.hooks = new SimulatedHooks(grove.manual);
     options.prepare?.(this.hooks);
-    this.system = createDeploySystem({
+    const create = grove.isBare ? (createGroveSystem as typeof createDeploySystem) : createDeploySystem;
+    this.system = create({
       ports: {
         clock: this.clock,
         random: randomOf(grove, number),

@@ -1,12 +1,10 @@
-/** A new statechart needs a model and a drawing. The charts are found in the files, so none can be forgotten in a list. */
-import { readdirSync, readFileSync } from 'node:fs';
+/** A new statechart needs a model and a drawing. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { type AnyStateMachine, StateMachine } from 'xstate';
+import type { AnyStateMachine } from 'xstate';
 import { readMachines } from '../../scripts/draw-machines.mjs';
-
-const root = fileURLToPath(new URL('../..', import.meta.url));
+import { allCharts, exportsOf, filesIn, root } from './all-charts.ts';
 
 /** The charts without a model of their own, and what tests them. */
 const withoutModel = {
@@ -15,19 +13,7 @@ const withoutModel = {
   fetch: 'whole nodes in test/deploy/files/actors',
 };
 
-function filesIn(folder: string, ending: string): readonly string[] {
-  const paths = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' });
-  return paths.filter((path) => path.endsWith(ending)).map((path) => join(root, folder, path));
-}
-
-async function exportsOf(paths: readonly string[]): Promise<readonly [string, unknown][]> {
-  return (await Promise.all(paths.map((path) => import(path)))).flatMap((module) => Object.entries(module));
-}
-
-async function chartIds(): Promise<readonly string[]> {
-  const exported = await exportsOf([...filesIn('machines', '.ts'), ...filesIn('src', '-machine.ts')]);
-  return [...new Set(exported.flatMap(([, value]) => (value instanceof StateMachine ? [value.id] : [])))];
-}
+const chartIds = async () => (await allCharts()).map(({ id }) => id);
 
 it('every chart has a model that a test checks, except the listed ones', async () => {
   const tests = filesIn('test/models', '.test.ts').map((path) => readFileSync(path, 'utf8'));

@@ -72,7 +72,7 @@ export function carryOutOnService(world: World, node: SimulatedNode, instruction
       return;
     case 'service-file':
       node.refusedFiles = instruction.refused ? [{ app: serviceApp, words: ['release'], reason: null }] : [];
-      node.process?.system.reportRefusedFiles(node.refusedFiles);
+      node.process?.deploying?.reportRefusedFiles(node.refusedFiles);
       return;
     case 'service-edit':
       node.files.write(serviceFiles[0], 'edited');

@@ -5,7 +5,7 @@ import { TestGrove, type TestNode } from '../test-grove.ts';
 
 /** Returns the bytes of each payload line that the member gets after it missed so many changes. Both nodes restart meanwhile. */
 async function linesAfterMissing(changes: number): Promise<readonly number[]> {
-  const grove = new TestGrove();
+  const grove = new TestGrove({ isBare: true });
   onTestFinished(() => grove.close());
   const directories = [grove.directory(), grove.directory()] as const;
   const options = (number: number) => ({ directory: directories[number === 1 ? 0 : 1] });

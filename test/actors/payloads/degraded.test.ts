@@ -7,7 +7,7 @@ import { lookAtCommits, type NodeOptions, TestGrove, type TestNode } from '../te
 let grove: TestGrove;
 let full = false;
 beforeEach(() => {
-  grove = new TestGrove();
+  grove = new TestGrove({ isBare: true });
   full = false;
 });
 afterEach(() => grove.close());

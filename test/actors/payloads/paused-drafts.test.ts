@@ -25,7 +25,7 @@ let directory: string;
 let turns: number[];
 
 beforeEach(async () => {
-  grove = new TestGrove();
+  grove = new TestGrove({ isBare: true });
   directory = grove.directory();
   turns = [];
   const setTimer = grove.manual.setTimeout.bind(grove.manual);

@@ -4,7 +4,7 @@ import { TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;
 beforeEach(() => {
-  grove = new TestGrove();
+  grove = new TestGrove({ isBare: true });
 });
 afterEach(() => grove.close());
 

@@ -6,7 +6,7 @@ import type { Clock } from '../../../src/ports/index.ts';
 import { assert, groveKeyOf, openReserve, reserveOf } from '../../../src/protocol/index.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 
-const grove = new TestGrove();
+const grove = new TestGrove({ isBare: true });
 const cleanups: (() => void)[] = [];
 afterEach(async () => {
   for (const close of cleanups.splice(0)) close();
