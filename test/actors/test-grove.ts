@@ -2,8 +2,7 @@
 
 import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
-import type { SettledRequest } from '../../actors/index.ts';
-import { createGroveSystem } from '../../actors/index.ts';
+import { createGroveSystem, type SettledRequest } from '../../actors/index.ts';
 import type { ActorFailure } from '../../machines/index.ts';
 import { findAdvice } from '../../src/daemon/problems/advice.ts';
 import { findProblems } from '../../src/daemon/problems/problems.ts';
@@ -12,8 +11,7 @@ import { brotli } from '../../src/deploy/files/brotli.ts';
 import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
-import type { DeploySystem, DeploySystemOptions } from '../../src/deploy/system.ts';
-import { createDeploySystem } from '../../src/deploy/system.ts';
+import { createDeploySystem, type DeploySystem, type DeploySystemOptions } from '../../src/deploy/system.ts';
 import type { Rollout } from '../../src/operator/index.ts';
 import type {
   Clock,
@@ -207,8 +205,7 @@ export class TestNode {
     this.transport = grove.network.attach(signer.fingerprint, addressOf(number));
     this.hooks = new SimulatedHooks(grove.manual);
     options.prepare?.(this.hooks);
-    const create = grove.isBare ? (createGroveSystem as typeof createDeploySystem) : createDeploySystem;
-    this.system = create({
+    const parts: DeploySystemOptions = {
       ports: {
         clock: this.clock,
         random: randomOf(grove, number),
@@ -238,7 +235,8 @@ export class TestNode {
       ...(options.announceFirstBytes === undefined ? {} : { announceFirstBytes: options.announceFirstBytes }),
       ...(options.supervisor === undefined ? {} : { supervisor: options.supervisor }),
       failed: (detail) => this.failures.push(detail),
-    });
+    };
+    this.system = grove.isBare ? (createGroveSystem(parts) as DeploySystem) : createDeploySystem(parts);
     this.system.supervisor.on('request.settled', ({ requestId }) => this.settled.push(requestId));
     this.system.events.subscribe(null, (delivery) => {
       if (delivery.kind === 'event') this.events.push(delivery.event);
