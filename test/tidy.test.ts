@@ -25,6 +25,7 @@ import {
   checkRegistryHosts,
 } from './tidy/repository.ts';
 import { forgetParsed, readTree, treeOf } from './tidy/tree.ts';
+import { checkWatchers } from './tidy/watchers.ts';
 import { checkCommentWords, checkWords } from './tidy/words.ts';
 import { checkRawTimers, checkXState } from './tidy/xstate.ts';
 
@@ -42,6 +43,7 @@ describe('the project', () => {
   it.each([
     ['imports one way between its layers, and packages only where they belong', checkImports],
     ['has no files that import each other', checkCircles],
+    ['gives programs their values without deploying', checkWatchers],
     ['takes time, randomness and the environment from ports', checkGlobals],
     ['provides each machine in one known file', checkProvide],
     ['uses no private field of XState, and makes the actors of every node in one function', checkXState],
@@ -163,7 +165,7 @@ describe('the check of imports', () => {
       'src/daemon/a.ts',
       "import { type A, b } from '../store/open.ts';",
     ],
-    ['a value of a contract file', 'actors/a.ts', "import { b } from '../src/operator/served-node.ts';"],
+    ['a value of a contract file', 'actors/a.ts', "import { b } from '../src/transport/types.ts';"],
     ['a file in no layer', 'src/elsewhere/a.ts', 'export const a = 1;'],
   ])('finds %s', (_title, path, text) => {
     expect(checkImports(treeOf({ [path]: `${text}\n` }))).toEqual([
@@ -173,7 +175,7 @@ describe('the check of imports', () => {
 
   it('lets types of contracts, doors and files of the same layer pass', () => {
     const text = [
-      "import type { NodeControl } from '../src/operator/served-node.ts';",
+      "import type { Endpoint } from '../src/transport/types.ts';",
       "import type { Json } from '../src/protocol/types.ts';",
       "import { limits } from '../src/protocol/index.ts';",
       "import { b } from './b.ts';",
@@ -436,5 +438,15 @@ describe('the checks of the repository', () => {
       expect.stringContaining('package-lock.json:2 '),
       expect.stringContaining('.npmrc:1 '),
     ]);
+  });
+});
+
+describe('the check of watchers', () => {
+  it('finds a type of deploying that another file brings in', () => {
+    const tree = treeOf({
+      'src/daemon/library/config.ts': "import { a } from '../a.ts';",
+      'src/daemon/a.ts': "import type { B } from '../deploy/b.ts';",
+    });
+    expect(checkWatchers(tree)).toEqual([expect.stringContaining('src/daemon/a.ts → src/deploy/b.ts')]);
   });
 });

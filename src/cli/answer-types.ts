@@ -1,6 +1,7 @@
 /** Names for the parts of answers that several commands print. All come from the contract of the operator interface. */
 
-import type { AnswerOf, ValueSource } from '../operator/index.ts';
+import type { AnswerOf } from '../daemon/methods/index.ts';
+import type { ValueSource } from '../operator/index.ts';
 
 export type GroveStatusAnswer = AnswerOf<'/grove/status'>;
 export type RolloutAnswer = AnswerOf<'/grove/rollout'>;

@@ -1,5 +1,6 @@
 /** The short form of a failure: what failed where, its cause, and the next step. */
-import type { SharedFailure } from '../operator/index.ts';
+
+import type { SharedFailure } from '../deploy/rollouts/methods/results.ts';
 import { type Output, safe, sentenceCharactersMax } from './output.ts';
 
 // i[impl ctl.failures]

@@ -1,8 +1,9 @@
 /** Follows a trial until its verdict for `--wait`. */
 
+import type { AnswerOf } from '../daemon/methods/index.ts';
 import type { Wait } from '../deploy/rollouts/rules/patience.ts';
 import { judgeWait, type WaitEnd, type WaitState } from '../deploy/rollouts/rules/wait-end.ts';
-import { type AnswerOf, OperatorError } from '../operator/index.ts';
+import { OperatorError } from '../operator/index.ts';
 import { spanText } from '../text/index.ts';
 import type { TrialAnswer } from './answer-types.ts';
 import type { CommandContext } from './context.ts';

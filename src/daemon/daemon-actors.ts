@@ -14,6 +14,12 @@ import { failingChildren } from '../../machines/index.ts';
 import type { DeployNodeStore } from '../deploy/store/index.ts';
 import type { DeploySystem } from '../deploy/system.ts';
 import type { NodeControl, Problem } from '../operator/index.ts';
+import { failingDaemonActors } from '../../machines/index.ts';
+import type { ChildName } from '../../machines/supervisor/supervisor-context.ts';
+import type { DeployNode } from '../deploy/method.ts';
+import type { DeployNodeStore } from '../deploy/store/index.ts';
+import type { Problem } from '../operator/index.ts';
+import { versionOf } from '../operator/index.ts';
 import type { Clock, Signer } from '../ports/index.ts';
 import { rejoinRouteNote } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
@@ -39,7 +45,7 @@ interface ActorOptions extends NotifyOptions {
 interface ActorParts {
   readonly dataDir: string;
   readonly system: DeploySystem;
-  readonly control: NodeControl;
+  readonly served: DeployNode;
   readonly store: DeployNodeStore;
   readonly endpoint: Endpoint;
   readonly signer: Signer;
@@ -59,7 +65,7 @@ export function daemonActors(
   { join, joinRefused, helper, notify, notifyAfter }: ActorOptions,
   parts: ActorParts,
 ): Children<ActorRow> {
-  const { system, control, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
+  const { system, served, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
   const refused = typeof joinRefused === 'function' ? apart(joinRefused) : undefined;
   const isHealed = () => store.note(rejoinRouteNote) != null;
   const ofForeignToken = foreignTokenProblems(join, store);
@@ -67,7 +73,7 @@ export function daemonActors(
   const disks = new DiskWatch(parts.dataDir, store);
   return {
     definitions: {
-      logic: definitionsActor({ definitions, systemApps, apps: control.apps, supervisor, clock, log }),
+      logic: definitionsActor({ definitions, systemApps, node: served, supervisor, clock, log }),
       problems: () => [],
     },
     diskWatch: { logic: watchActor(disks, clock, system.reportFacts), problems: () => disks.problems() },
@@ -79,20 +85,20 @@ export function daemonActors(
     revokedListed: {
       logic: false,
       problems: () => {
-        const back = store.note(membersBackNote);
-        const held = back && control.version();
-        const labels = held?.ok ? revokedListed(back, held.value).map(({ label }) => label) : [];
+        const notes = store.notes();
+        const held = notes.membersBack && versionOf(served);
+        const labels = held?.ok ? revokedListed(notes, held.value).map(({ label }) => label) : [];
         return labels.length === 0 ? [] : [problemOf('revoked-listed', labels)];
       },
     },
     notifier: {
-      logic: provideNotifier({ system, control, store, clock, log }, { notify, notifyAfter }),
+      logic: provideNotifier({ system, served, store, clock, log }, { notify, notifyAfter }),
       problems: notifierProblems,
     },
     tokenJoin: {
       logic:
         join !== undefined &&
-        provideTokenJoin({ join, endpoint, signer, control, store, random, log, warn, refused, isHealed }),
+        provideTokenJoin({ join, endpoint, signer, served, store, random, log, warn, refused, isHealed }),
       problems: (actor) => [...tokenJoinProblems(actor, store), ...ofForeignToken()],
     },
   };

@@ -3,8 +3,8 @@
  * The directory's record outlives this actor, so `reload` calls it directly, and gets its answer also while the actor is replaced.
  */
 import { callbackActor } from '../../actors/index.ts';
+import type { DeployView } from '../deploy/method.ts';
 import type { DeploySystem } from '../deploy/system.ts';
-import type { AppsControl } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { type DefinitionsDirectory, definitionsRetryMs } from './definitions-directory.ts';
 import type { NodeLog } from './log.ts';
@@ -13,7 +13,7 @@ import type { SystemApps } from './system-apps.ts';
 interface DefinitionsParts {
   readonly definitions: DefinitionsDirectory;
   readonly systemApps: SystemApps;
-  readonly apps: AppsControl;
+  readonly node: DeployView;
   readonly supervisor: DeploySystem['supervisor'];
   readonly clock: Clock;
   readonly log: NodeLog;
@@ -22,7 +22,7 @@ interface DefinitionsParts {
 export function definitionsActor({
   definitions,
   systemApps,
-  apps,
+  node,
   supervisor,
   clock,
   log,
@@ -37,9 +37,9 @@ export function definitionsActor({
         : log.warn({ err }, 'definitions were not applied');
     const apply = inbox.callback(
       'apps.started',
-      () => void definitions.apply(systemApps.appsDir, apps).catch(fail),
+      () => void definitions.apply(systemApps.appsDir, node).catch(fail),
     );
-    const retry = inbox.callback('retry.asked', () => void definitions.retry(apps).catch(fail));
+    const retry = inbox.callback('retry.asked', () => void definitions.retry(node).catch(fail));
     const timer = inbox.timer(clock, 'retry.due');
     definitions.retryLater = inbox.callback('definitions.postponed', () =>
       timer.set(definitionsRetryMs, retry),

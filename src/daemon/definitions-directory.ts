@@ -8,13 +8,14 @@ import { basename, dirname, join, parse } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { RefusedFile } from '../deploy/apps/actors/live-apps.ts';
 import { anchorTemplates, parseDefinitionFile } from '../deploy/apps/index.ts';
+import { askApp } from '../deploy/apps/methods/ask-app.ts';
 import { type AppDefinition, definitionFileBytesMax } from '../deploy/apps/rules/index.ts';
 import { type InstalledApps, isSetAside } from '../deploy/helper/index.ts';
+import type { DeployView } from '../deploy/method.ts';
 import { fileReason, readTextFile } from '../files/index.ts';
-import type { AppsControl, Problem } from '../operator/index.ts';
+import type { Problem } from '../operator/index.ts';
 import { errorText, isName, printable, problemOf } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
-import { StoreError } from '../store/index.ts';
 import { describeProblems, withoutQuote } from '../text/yaml/index.ts';
 import type { NodeLog } from './log.ts';
 
@@ -41,9 +42,9 @@ type Report = (files: readonly RefusedFile[] | null) => void;
 
 export class DefinitionsDirectory {
   /** Plans a `retry`. In a node, the actor of `definitions-actor.ts` replaces this function with its own timer. */
-  retryLater = (apps: AppsControl): void => {
+  retryLater = (node: DeployView): void => {
     clearTimeout(this.#askAgain);
-    if (!this.#isOver) this.#askAgain = setTimeout(() => this.retry(apps), definitionsRetryMs);
+    if (!this.#isOver) this.#askAgain = setTimeout(() => this.retry(node), definitionsRetryMs);
   };
   readonly #installed: Installed;
   /** Whom changes are recorded under. */
@@ -87,16 +88,16 @@ export class DefinitionsDirectory {
    * In the order of their names. A file with a mistake leaves its app as it is. `directory` is null when the node has
    * no `apps_dir`. Calls run one after the other.
    */
-  apply(directory: string | null, apps: AppsControl): Promise<DefinitionsOutcome> {
+  apply(directory: string | null, node: DeployView): Promise<DefinitionsOutcome> {
     this.#directory = directory;
-    return this.#inTurn(() => this.#applyAll(directory, apps));
+    return this.#inTurn(() => this.#applyAll(directory, node));
   }
 
   // i[impl daemon.retry-definitions]
   /** For the leader's retry. Files that were applied are not read again, because an edit of theirs waits for a `reload` on site. */
-  retry(apps: AppsControl): Promise<unknown> {
+  retry(node: DeployView): Promise<unknown> {
     return this.#inTurn(async () =>
-      this.#problems.length === 0 ? null : this.#applyAll(this.#directory, apps, this.#accepted),
+      this.#problems.length === 0 ? null : this.#applyAll(this.#directory, node, this.#accepted),
     );
   }
 
@@ -109,7 +110,7 @@ export class DefinitionsDirectory {
 
   async #applyAll(
     directory: string | null,
-    apps: AppsControl,
+    node: DeployView,
     kept = new Map<string, string>(),
   ): Promise<DefinitionsOutcome> {
     this.#problems = [];
@@ -118,13 +119,13 @@ export class DefinitionsDirectory {
     const described = new Map(kept);
     const applied: string[] = [];
     const asked = this.#installed();
-    const seen = asked === null ? [] : await this.#applySystemApps(await asked, directory, apps, applied);
+    const seen = asked === null ? [] : await this.#applySystemApps(await asked, directory, node, applied);
     const skipped = new Set([...seen, ...kept.values()]);
     let turnBeganMs = performance.now();
     for (const name of directory === null ? [] : this.#filesOf(directory)) {
       if (this.#isOver) break;
       if (skipped.has(join(directory ?? '', name))) continue;
-      const app = await this.#applyFile(apps, join(directory ?? '', name), described);
+      const app = await this.#applyFile(node, join(directory ?? '', name), described);
       if (app !== null) applied.push(app);
       if (performance.now() - turnBeganMs < turnMsMax) continue;
       await setImmediate();
@@ -139,12 +140,12 @@ export class DefinitionsDirectory {
   async #applySystemApps(
     found: InstalledApps | string,
     directory: string | null,
-    apps: AppsControl,
+    node: DeployView,
     applied: string[],
   ) {
     if (typeof found === 'string') {
       this.#refuse('the definition of each system app', found);
-      this.retryLater(apps);
+      this.retryLater(node);
       return [];
     }
     // A file that the helper does not trust may be an ordinary app of `apps_dir`, which judges it then.
@@ -152,7 +153,7 @@ export class DefinitionsDirectory {
       if (directory === null || path !== join(directory, basename(path))) this.#refuse(path, problem);
     for (const { path, definition } of found.apps) {
       if (this.#accepted.get(definition.name) === path) continue;
-      const app = this.#isOver ? null : await this.#applyDefinition(apps, path, definition);
+      const app = this.#isOver ? null : await this.#applyDefinition(node, path, definition);
       if (app !== null) applied.push(app);
     }
     return found.apps.map(({ path }) => path);
@@ -170,7 +171,7 @@ export class DefinitionsDirectory {
   }
 
   /** Returns the name of the app; null when the file was refused. */
-  async #applyFile(apps: AppsControl, path: string, described: Map<string, string>): Promise<string | null> {
+  async #applyFile(node: DeployView, path: string, described: Map<string, string>): Promise<string | null> {
     let text: string;
     try {
       text = readTextFile(path, definitionFileBytesMax);
@@ -190,23 +191,17 @@ export class DefinitionsDirectory {
     const before = described.get(definition.name);
     if (before !== undefined) return this.#refuse(path, `describes ${definition.name}, as ${before} does`);
     described.set(definition.name, path);
-    return this.#applyDefinition(apps, path, definition);
+    return this.#applyDefinition(node, path, definition);
   }
 
-  async #applyDefinition(apps: AppsControl, path: string, definition: AppDefinition): Promise<string | null> {
-    const outcome = await apps
-      .ask(definition.name, { what: 'apply', definition }, this.#actor)
-      .catch((error: unknown) => {
-        // A full disk must not stop the node: it may have a change to undo.
-        if (error instanceof StoreError) return { ok: false, reason: error } as const;
-        throw error;
-      });
+  async #applyDefinition(node: DeployView, path: string, definition: AppDefinition): Promise<string | null> {
+    const outcome = await askApp(node, definition.name, { what: 'apply', definition }, this.#actor);
     if (outcome.ok) {
       this.#log.info({ path, app: definition.name }, 'applied the definition of an app');
       this.#accepted.set(definition.name, path);
       return definition.name;
     }
-    if (outcome.reason instanceof StoreError || outcome.reason.code === 'internal') this.retryLater(apps);
+    if (outcome.reason.code === 'internal') this.retryLater(node);
     return this.#isOver ? null : this.#refuse(path, outcome.reason.message);
   }
 

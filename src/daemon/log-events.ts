@@ -1,4 +1,6 @@
 /** Writes the node's events to its log, each at the level that it deserves. Events never contain values of params. */
+
+import type { GroveSystem } from '../../actors/index.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import type { DeployEvent } from '../deploy/machine/deploy-events.ts';
 import type { NodeControl } from '../operator/index.ts';
@@ -6,8 +8,12 @@ import { shortFingerprint } from '../protocol/index.ts';
 import type { NodeLog } from './log.ts';
 
 // i[impl daemon.log]
-export function logEvents(control: Pick<NodeControl, 'subscribe'>, log: NodeLog, since: string): void {
-  control.subscribe(since, (delivery) => {
+export function logEvents(
+  events: Pick<GroveSystem['events'], 'subscribe'>,
+  log: NodeLog,
+  since: string,
+): void {
+  events.subscribe(since, (delivery) => {
     if (delivery.kind !== 'event') return true;
     const { type, data, actor } = delivery.event;
     const fields = actor === undefined ? data : Object.assign({}, data, { actor: actor.display });

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runCtl } from '../cli/index.ts';
-import type { MethodName, ResultOf } from '../operator/index.ts';
+import type { MethodName, ResultOf } from '../daemon/methods/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { DemoError } from './demo-error.ts';
 import { type Applied, beforeAllEvents, demoPerson, type EventWatch, watchEvents } from './event-watch.ts';

@@ -1,5 +1,6 @@
 /** The result of the demo as text and as one JSON object. */
-import type { AnswerOf } from '../operator/index.ts';
+
+import type { AnswerOf } from '../daemon/methods/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { DemoNode } from './demo-node.ts';
 

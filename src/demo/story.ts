@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { exitCodes } from '../cli/index.ts';
-import type { ResultOf } from '../operator/index.ts';
+import type { ResultOf } from '../daemon/methods/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { Cast, DemoNode } from './demo-node.ts';
 import { commandLine, type Report } from './report.ts';

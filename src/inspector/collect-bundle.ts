@@ -31,10 +31,10 @@ export async function collectBundle(node: InspectedNode, clock: Clock): Promise<
   return bytes;
 }
 
-function recentEvents({ control }: InspectedNode): Promise<readonly Json[]> {
+function recentEvents({ served }: InspectedNode): Promise<readonly Json[]> {
   return new Promise((resolve) => {
     const events: Json[] = [];
-    const subscription = control.subscribe('', (delivery) => {
+    const subscription = served.system.events.subscribe('', (delivery) => {
       if (delivery.kind === 'event') events.push(delivery.event as unknown as Json);
       if (events.length > bundleEventsMax) events.shift();
       if (delivery.kind !== 'caught-up') return true;

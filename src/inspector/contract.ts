@@ -18,23 +18,19 @@
  * Host or Origin gets 403, a body over the bound of a request 413. HTTP errors below /api have the shape of an operator's error.
  */
 
+import type { ResultOf } from '../daemon/methods/index.ts';
+import type { MemberStanding, RolloutSentence, SharedFailure } from '../deploy/rollouts/methods/results.ts';
 import type { TrialStatus } from '../deploy/trials/methods/results.ts';
-import type { ResultOf } from '../operator/contract/methods.ts';
 import type { Role } from '../operator/roles.ts';
-import type { MemberStanding, PeerStatus, RolloutSentence, SharedFailure } from '../operator/served-node.ts';
+import type { PeerStatus } from '../operator/served-node.ts';
 import type { RouteView, TreeView } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
-export type { TrialStatus } from '../deploy/trials/methods/results.ts';
-export type { MethodName, RequestOf, ResultOf } from '../operator/contract/methods.ts';
-export type {
-  GroveState,
-  GroveStatus,
-  PeerStatus,
-  RolloutSentence,
-  SharedFailure,
-} from '../operator/served-node.ts';
 export type { EventType } from './event-types.ts';
+export type { MethodName, RequestOf, ResultOf } from '../daemon/methods/index.ts';
+export type { RolloutSentence, SharedFailure } from '../deploy/rollouts/methods/results.ts';
+export type { TrialStatus } from '../deploy/trials/methods/results.ts';
+export type { GroveState, GroveStatus, PeerStatus } from '../operator/served-node.ts';
 export type { HistoryChange, Json, RequestActor };
 
 export const contractVersion = 1;

@@ -6,7 +6,7 @@ export type { FeedHub } from './feed/feed-hub.ts';
 export { OperatorFeeds } from './feed/operator-feeds.ts';
 export type { InspectedNode, InspectorLog } from './inspected-node.ts';
 export { InspectorError } from './inspector-error.ts';
-export { measureControl } from './measured-control.ts';
+export { measurePublishes } from './measured-control.ts';
 export { PublishTimes } from './publish-times.ts';
 export { serveRemotePage } from './remote-page.ts';
 export * from './server.ts';

@@ -1,5 +1,7 @@
 /** The interface between the inspector and its node: reads, operator requests and a few counters. */
-import type { MethodOutcome, NodeControl, Role } from '../operator/index.ts';
+
+import type { DeployNode } from '../deploy/method.ts';
+import type { MethodOutcome, Role } from '../operator/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 
 export interface InspectedNode {
@@ -8,7 +10,8 @@ export interface InspectedNode {
   readonly hostname: string;
   /** The root actor of the machines. */
   readonly supervisor: unknown;
-  readonly control: NodeControl;
+  readonly served: DeployNode;
+  readonly methods: MethodRoles;
   /** One request as the operator interface reads it, by default with the role `admin`. Never rejects. */
   answer(bytes: Uint8Array, actor: RequestActor, role?: Role): Promise<MethodOutcome>;
   /** The node has the option `join`, and has not stored a version yet. Absent: false. */
@@ -18,6 +21,8 @@ export interface InspectedNode {
   /** Seconds since the process started in which its event loop had work to do. */
   busySeconds(): number;
 }
+
+export type MethodRoles = { readonly [name: string]: { readonly role: Role } };
 
 export interface NodeNumbers {
   readonly malformedLines: number;

@@ -1,5 +1,5 @@
 /** Which methods of the operator interface change nothing: the only ones that are answered read-only. */
-import { methodRoles, roleNeededFor } from '../operator/index.ts';
+import type { MethodRoles } from './inspected-node.ts';
 
 /** False for the methods that open a stream. A page has its WebSocket instead. */
 export function isPageMethod(name: string): boolean {
@@ -7,11 +7,8 @@ export function isPageMethod(name: string): boolean {
 }
 
 // w[impl page.read-only]
-export function methodsHere(readOnly: boolean): readonly string[] {
-  return Object.keys(methodRoles).filter((name) => isPageMethod(name) && (!readOnly || isReading(name)));
-}
-
-/** The page shows the machines anyway, so it may also collect a debug report of them. */
-function isReading(method: string): boolean {
-  return roleNeededFor(method) === 'read' || method === '/server/debug';
+export function methodsHere(methods: MethodRoles, readOnly: boolean): readonly string[] {
+  // The page shows the machines anyway, so it may also collect a debug report of them.
+  const isReading = (name: string) => methods[name]?.role === 'read' || name === '/server/debug';
+  return Object.keys(methods).filter((name) => isPageMethod(name) && (!readOnly || isReading(name)));
 }

@@ -4,14 +4,10 @@
  */
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { FleetTroubles } from '../deploy/apps/methods/fleet-results.ts';
+import type { MemberStanding, RolloutCounts } from '../deploy/rollouts/methods/results.ts';
+import type { TrialState } from '../deploy/trials/words/trial-state.ts';
 import { residentBytes } from '../files/index.ts';
-import type {
-  GroveState,
-  GroveStatus,
-  MemberStanding,
-  RolloutCounts,
-  TrialState,
-} from '../operator/index.ts';
+import type { GroveState, GroveStatus } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { InspectedNode } from './inspected-node.ts';
 import type { PublishTimes } from './publish-times.ts';

@@ -3,7 +3,8 @@
  * to a node over the operator interface. The node judges them by the operator's key, so this server decides no rights.
  */
 import { randomBytes } from 'node:crypto';
-import { type MethodName, type MethodOutcome, parseRequest, type ResultOf } from '../operator/index.ts';
+import type { MethodName, ResultOf } from '../daemon/methods/index.ts';
+import { type MethodOutcome, parseRequest } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { openDoor } from './door.ts';

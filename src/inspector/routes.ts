@@ -3,7 +3,7 @@
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { bundleName, operatorLimitsOf, roleNeededFor } from '../operator/index.ts';
+import { bundleName, operatorLimitsOf } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { highestLimits, isCapacity, isObject, parseStrictJson, printable } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
@@ -96,7 +96,7 @@ async function about({ subject, readOnly, clock }: RouteParts, session: Session)
     contract: contractVersion,
     ...subject.identity,
     read_only: readOnly,
-    methods: subject.answer === null ? [] : methodsHere(readOnly),
+    methods: methodsHere(subject.methods ?? {}, readOnly),
     actor: actorOf(session),
     ...(await subject.remote?.describe()),
     now: clock.now(),
@@ -142,10 +142,11 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   const body = await readBody(request, bytesMax);
   if (body === null) return refuseBody(response, bytesMax);
   const method = textField(body, 'method');
+  const { methods = {} } = parts.subject;
   if (
     method !== null &&
-    !methodsHere(parts.readOnly).includes(method) &&
-    methodsHere(false).includes(method)
+    !methodsHere(methods, parts.readOnly).includes(method) &&
+    methodsHere(methods, false).includes(method)
   ) {
     const message = `${method} changes the node, and this page is read-only`;
     return answerJson(response, 200, { error: { code: 'unauthorized', message } } satisfies OperatorAnswer);
@@ -157,7 +158,7 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   const outcome = await answer(
     body,
     actorOf(session),
-    parts.readOnly ? roleNeededFor(method ?? '') : 'admin',
+    parts.readOnly ? (methods[method ?? '']?.role ?? 'admin') : 'admin',
   );
   const answered: OperatorAnswer = outcome.ok ? { result: outcome.value } : { error: outcome.reason };
   await answerCompressed(
@@ -171,7 +172,7 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
 /** The node may run in another process, so it is asked for its capacity. */
 async function requestBytesMax(answer: NonNullable<Subject['answer']>, session: Session): Promise<number> {
   const method = '/grove/capacity';
-  const room = await answer(Buffer.from(JSON.stringify({ method })), actorOf(session), roleNeededFor(method));
+  const room = await answer(Buffer.from(JSON.stringify({ method })), actorOf(session), 'read');
   const capacity = room.ok && isObject(room.value) ? room.value.bytes_max : null;
   return isCapacity(capacity) ? operatorLimitsOf(capacity).requestBytesMax : bodyBytesMax;
 }

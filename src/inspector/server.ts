@@ -56,7 +56,15 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const bundle = () => collectBundle(node, clock);
   let door: Door;
   try {
-    door = await serve(options, token, { identity, answer, bundle, hub, metrics, traceFile: null });
+    door = await serve(options, token, {
+      identity,
+      answer,
+      methods: node.methods,
+      bundle,
+      hub,
+      metrics,
+      traceFile: null,
+    });
   } catch (error) {
     stopWatching();
     throw error;

@@ -10,6 +10,8 @@ export interface Subject {
   readonly identity: Pick<About, 'mode' | 'version' | 'hostname' | 'fingerprint'>;
   /** Null for a trace, because no node runs; so are `bundle`, `hub` and `metrics`. */
   readonly answer: InspectedNode['answer'] | null;
+  /** Only for a node in this process. */
+  readonly methods?: InspectedNode['methods'];
   /** The archive for a bug report. */
   readonly bundle: (() => Promise<Uint8Array>) | null;
   readonly hub: FeedHub | null;

@@ -1,7 +1,9 @@
 /** What follows every revocation, also one by `--replace`: the ways by which the machine could come back are closed or named. */
 import type { Named } from '../text/index.ts';
+import { wasKeyMadeUnder } from './kept-recovery-key.ts';
 import type { MethodCall } from './method.ts';
 import type { AfterRemoval } from './results.ts';
+import { recordAudit } from './who-asked.ts';
 
 // g[impl removal.token] g[impl removal.recovery-key-origin]
 /** Returns the answer with the fields and notes about the removed members. */
@@ -11,7 +13,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
   { keepsToken }: { readonly keepsToken: boolean },
   answer: Answer,
 ): Answer & AfterRemoval {
-  const { control, enrolment, actor } = call;
+  const { node, enrolment, actor } = call;
   const notes = [...(answer.notes ?? [])];
   const withdrawn: string[] = [];
   for (const { fingerprint, label } of removed) {
@@ -24,7 +26,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
         continue;
       }
       enrolment.desk.withdraw(hash);
-      control.record({
+      recordAudit(node, {
         method: '/grove/token/withdraw',
         summary: `enrolment token ${id} of ${label}`,
         actor,
@@ -36,7 +38,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
     }
   }
   if (withdrawn.length > 0) enrolment.server.open();
-  const makers = removed.filter(({ fingerprint }) => control.recoveryKey.wasMadeUnder(fingerprint));
+  const makers = removed.filter(({ fingerprint }) => wasKeyMadeUnder(node, fingerprint));
   for (const { label } of makers)
     notes.push(
       `The recovery key was made while ${label} led. If you did not make it, or left a copy on that machine, ${label} can take the grove for good, and only \`found-again\` ends that.`,

@@ -5,7 +5,7 @@
 
 import { gzipSync } from 'node:zlib';
 import type { Json } from '../protocol/types.ts';
-import type { AnswerOf } from './contract/methods.ts';
+import type { DebugReport, HistoryEntry, ParamStatus, Plain } from './results.ts';
 
 /** The results of these methods; null for one that was refused, as outside a grove. */
 export interface BundleAnswers {
@@ -35,7 +35,7 @@ export async function packBundle(
   answers: BundleAnswers,
 ): Promise<{ readonly bytes: Uint8Array; readonly files: number }> {
   const { debug, ping, status, peers, members, params, history, clock, events } = answers;
-  const { actors = null, records = [], now: _now, ...rest } = debug as Partial<AnswerOf<'/server/debug'>>;
+  const { actors = null, records = [], now: _now, ...rest } = debug as Partial<DebugReport>;
   const files = [
     { name: 'README.txt', content: about },
     json('state.json', { ping, ...rest }),
@@ -67,8 +67,8 @@ async function archive(files: readonly ArchiveFile[]): Promise<Uint8Array> {
 }
 
 type Fields = { readonly [field: string]: Json };
-type Param = AnswerOf<'/grove/params'>[number];
-type Version = AnswerOf<'/grove/history'>[number];
+type Param = Plain<ParamStatus>;
+type Version = Plain<HistoryEntry>;
 
 function listOf<Row>(value: Json): readonly Row[] {
   return Array.isArray(value) ? (value as readonly Row[]) : [];
@@ -83,7 +83,13 @@ function withoutValues({ seq, created_at, received_at, actor = null, changes }: 
   const by = actor === null ? null : { display: actor.display };
   const named = changes.map((change) => {
     if (!('name' in change)) return change;
-    const { old_value: _old, new_value: _new, old_release: _from, new_release: _to, ...rest } = change;
+    const {
+      old_value: _old,
+      new_value: _new,
+      old_release: _from,
+      new_release: _to,
+      ...rest
+    }: Fields = change;
     return rest;
   });
   return { seq, created_at, received_at, actor: by, changes: named };

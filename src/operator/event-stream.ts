@@ -1,8 +1,9 @@
 /** One reader's stream of events: one JSON object a line, no faster than the reader reads. */
+
+import type { GroveSystem } from '../../actors/index.ts';
 import type { EventDelivery } from '../ports/index.ts';
 import type { StoredEvent } from '../ports/store.ts';
 import type { Connection } from '../transport/types.ts';
-import type { NodeControl } from './served-node.ts';
 import { whoAsked } from './who-asked.ts';
 
 export interface EventsWanted {
@@ -19,7 +20,7 @@ export interface EventsWanted {
  */
 export function streamEvents(
   connection: Connection,
-  control: NodeControl,
+  events: GroveSystem['events'],
   wanted: EventsWanted,
   ended: () => void,
 ): { close(): void } | null {
@@ -48,7 +49,7 @@ export function streamEvents(
     },
     aborted: close,
   });
-  subscription = control.subscribe(wanted.since, (delivery) => {
+  subscription = events.subscribe(wanted.since, (delivery) => {
     if (closed) return false;
     // i[impl events.kept]
     if (delivery.kind === 'caught-up') {

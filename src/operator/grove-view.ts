@@ -8,8 +8,16 @@ import { ByFingerprint, type RelayState } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
 import type { GroveState } from './index.ts';
 import type { ControlSources } from './node-view.ts';
+import { bookOf, namedVersion, noticesOf, relayStateOf, treeStateOf } from '../../actors/index.ts';
+import { type peerMachine, peerName } from '../../machines/index.ts';
+import { ByFingerprint, payloadView, type RelayState, refusalOf } from '../protocol/index.ts';
+import type { Payload, Refusal, Result } from '../protocol/types.ts';
+import type { NodeView } from './node-view.ts';
+import type { StoredPayload } from './results.ts';
+import type { GroveState } from './served-node.ts';
+import type { NamedMember } from './settings/types.ts';
 
-type View = Pick<ControlSources, 'system'>;
+type View = Pick<NodeView, 'system'>;
 
 export function stateOf({ system }: View): GroveState {
   const snapshot = system.supervisor.getSnapshot();
@@ -59,4 +67,31 @@ export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost
 export function spokenOver({ system }: View, linkId: string): number | null {
   const peer: ActorRefFrom<typeof peerMachine> | undefined = system.supervisor.system.get(peerName(linkId));
   return peer?.getSnapshot().context.hello?.protocol_version ?? null;
+}
+
+/** By number, or a set-aside one by the beginning of its hash. Default: the one in force. */
+export function versionOf(node: NodeView, seq?: number | string): Result<Payload, Refusal> {
+  const held = currentPayload(node);
+  if (held === null) return refusalOf('no-grove');
+  if (seq === undefined || seq === held.seq) return { ok: true, value: held };
+  const stored = namedVersion(node.store, seq);
+  return stored.ok ? { ok: true, value: payloadView(stored.value.signed.payload) } : stored;
+}
+
+/** Like `versionOf`, as it was signed. */
+export function signedPayloadOf(
+  { system, store }: NodeView,
+  seq?: number | string,
+): Result<StoredPayload, Refusal> {
+  const { standing } = system.supervisor.getSnapshot().context;
+  if (standing === null) return refusalOf('no-grove');
+  const held = seq === undefined ? system.cache.get(standing.version) : null;
+  if (held !== null) return { ok: true, value: { ...held.signed } };
+  const stored = namedVersion(store, seq ?? standing.version.seq);
+  return stored.ok ? { ok: true, value: { ...stored.value.signed } } : stored;
+}
+
+export function namedMembers(node: View): Result<readonly NamedMember[], Refusal> {
+  const members = currentPayload(node)?.members.map(({ fp, label }) => ({ fingerprint: fp, label }));
+  return members === undefined ? refusalOf('no-grove') : { ok: true, value: members };
 }

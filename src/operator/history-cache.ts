@@ -6,7 +6,7 @@
 import type { GroveStore, SetAsideHead, StoredVersion, VersionHead } from '../ports/index.ts';
 import { compareLines, parseTimestamp } from '../protocol/index.ts';
 import type { Member } from '../protocol/types.ts';
-import type { HistoryEntry } from './index.ts';
+import type { HistoryEntry } from './results.ts';
 
 type Entry = Omit<HistoryEntry, 'actor'>;
 

@@ -10,7 +10,8 @@ import {
   refusalOf,
 } from '../protocol/index.ts';
 import type { Json, Refusal, Result } from '../protocol/types.ts';
-import type { NodeControl, PeerStatus } from './served-node.ts';
+import { signedPayloadOf } from './grove-view.ts';
+import type { PeerStatus, ServedNode } from './served-node.ts';
 
 const ownAddressesMax = 8;
 /** Members before the node's private addresses. More would push those out of the invite. */
@@ -22,17 +23,18 @@ const earlyMembersMax = 3;
  * addresses, other linked members, and reached members without a link. Members behind NAT and the `invited` one are left out.
  */
 export function buildInvite(
-  node: { readonly control: NodeControl; dialableAddresses(): readonly string[] },
+  parts: { readonly node: ServedNode; dialableAddresses(): readonly string[] },
   invited?: string,
 ): Result<Invite, Refusal> {
-  const status = node.control.status();
+  const { node } = parts;
+  const status = node.status();
   if (!status.is_member) return refusalOf('no-grove');
-  const payload = node.control.payload();
+  const payload = signedPayloadOf(node);
   if (!payload.ok) return payload;
-  const peers = node.control.peers();
+  const peers = node.peers();
   if (!peers.ok) return peers;
 
-  const own = node.dialableAddresses().map((address) => ({ address, fingerprint: status.own_fp }));
+  const own = parts.dialableAddresses().map((address) => ({ address, fingerprint: status.own_fp }));
   const members = (connected: boolean, isHub: boolean) =>
     peers.value
       .filter((peer) => peer.connected === connected && canBeDialled(peer) === isHub)

@@ -5,8 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { keyPlaceInHistory, recoveryKeyPlaceNote, storedKeyOrigin } from '../../actors/index.ts';
-import type { NodeLog } from '../daemon/log.ts';
+import { keyPlaceInHistory, storedKeyOrigin } from '../../actors/index.ts';
 import { createFileDurably, isCode, syncDirectory, writeReason } from '../files/index.ts';
 import {
   recoveryFileName,
@@ -21,12 +20,11 @@ import {
 import type { Change, Payload, Refusal, Result } from '../protocol/types.ts';
 import { StoreError } from '../store/index.ts';
 import { currentPayload } from './grove-view.ts';
-import type { ControlSources } from './node-view.ts';
-import type { RecoveryKeyControl } from './served-node.ts';
+import type { NodeView } from './node-view.ts';
 
 // g[impl terms.key-before-grant]
 /** The change, with a recovery key if it lets a second key lead a grove without one. The key is on the disk before a payload names it. */
-export function withRecoveryKey(parts: ControlSources, change: Change): Result<Change, Refusal> {
+export function withRecoveryKey(parts: NodeView, change: Change): Result<Change, Refusal> {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add))
     return { ok: true, value: change };
   const payload = currentPayload(parts);
@@ -43,30 +41,28 @@ export function withRecoveryKey(parts: ControlSources, change: Change): Result<C
   }
 }
 
-export function recoveryKeyControl(parts: ControlSources): RecoveryKeyControl {
-  return {
-    kept: () => keptRecoveryKey(parts),
-    forget: () => {
-      const kept = keptRecoveryKey(parts);
-      // The note comes first: after a crash in between, the file alone keeps the problem.
-      parts.store.keepNotes(recoveryKeyPlaceNote.of('out'));
-      parts.system.reportFacts();
-      if (kept === null) return;
-      rmSync(kept.path);
-      syncDirectory(dirname(kept.path));
-    },
-    wasMadeUnder: (fingerprint) => {
-      const payload = currentPayload(parts);
-      // In a grove that never changed its leader, the history need not be read.
-      if (
-        payload === null ||
-        (payload.terms?.at(-1)?.grant === undefined &&
-          parts.store.leadingKeys().every((key) => key.fingerprint !== fingerprint))
-      )
-        return false;
-      return storedKeyOrigin(parts.store, payload)?.leaders.includes(fingerprint) ?? false;
-    },
-  };
+/** Notes that an operator has the key, and deletes its file. Idempotent. */
+export function forgetRecoveryKey(parts: NodeView): void {
+  const kept = keptRecoveryKey(parts);
+  // The note comes first: after a crash in between, the file alone keeps the problem.
+  parts.store.keepNotes({ recoveryKeyPlace: 'out' });
+  parts.system.reportFacts();
+  if (kept === null) return;
+  rmSync(kept.path);
+  syncDirectory(dirname(kept.path));
+}
+
+/** Whether this member may have led when the grove got its recovery key. */
+export function wasKeyMadeUnder(parts: NodeView, fingerprint: string): boolean {
+  const payload = currentPayload(parts);
+  // In a grove that never changed its leader, the history need not be read.
+  if (
+    payload === null ||
+    (payload.terms?.at(-1)?.grant === undefined &&
+      parts.store.leadingKeys().every((key) => key.fingerprint !== fingerprint))
+  )
+    return false;
+  return storedKeyOrigin(parts.store, payload)?.leaders.includes(fingerprint) ?? false;
 }
 
 /** Lines of the audit log in which a restore is looked for. */
@@ -77,7 +73,10 @@ const auditLinesRead = 1_000;
  * At the start: earlier releases kept no note of the key's place. A maker that no longer has the file has moved it out, unless it
  * came back from a backup, which lacked the file.
  */
-export function noteEarlierKeyPlace(parts: ControlSources, log: NodeLog): void {
+export function noteEarlierKeyPlace(
+  parts: NodeView,
+  log: { warn(fields: object, message: string): void },
+): void {
   try {
     noteKeyPlaceOnce(parts);
   } catch (error) {
@@ -87,7 +86,7 @@ export function noteEarlierKeyPlace(parts: ControlSources, log: NodeLog): void {
   }
 }
 
-function noteKeyPlaceOnce(parts: ControlSources): void {
+function noteKeyPlaceOnce(parts: NodeView): void {
   const { store, ownFingerprint } = parts;
   const payload = currentPayload(parts);
   if (payload?.recovery_key === undefined || store.note(recoveryKeyPlaceNote) != null) return;
@@ -101,8 +100,8 @@ function noteKeyPlaceOnce(parts: ControlSources): void {
   parts.system.reportFacts();
 }
 
-/** Null unless the data directory has the key that the payload in force names. */
-export function keptRecoveryKey(parts: ControlSources): ReturnType<RecoveryKeyControl['kept']> {
+/** Null unless the data directory has the key that the payload in force names. The seed must reach no event or log. */
+export function keptRecoveryKey(parts: NodeView): { readonly path: string; readonly seed: string } | null {
   const payload = currentPayload(parts);
   const path = payload?.recovery_key === undefined ? null : pathOf(parts, payload);
   const seed = path === null ? null : readSeed(path);
@@ -111,7 +110,7 @@ export function keptRecoveryKey(parts: ControlSources): ReturnType<RecoveryKeyCo
     : null;
 }
 
-function pathOf({ dataDir }: ControlSources, { grove_id }: Payload): string | null {
+function pathOf({ dataDir }: NodeView, { grove_id }: Payload): string | null {
   return dataDir === undefined ? null : join(dataDir, recoveryFileName(grove_id));
 }
 

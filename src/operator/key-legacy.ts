@@ -11,6 +11,7 @@ import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import type { MethodCall } from './method.ts';
 import type { KeyLegacy } from './results.ts';
+import { recordAudit } from './who-asked.ts';
 
 export interface RevokedKey extends Named, KeyLegacy {}
 
@@ -74,7 +75,7 @@ export function dismissLegacy(call: MethodCall, digits: string): Named | null {
   if (key === undefined) return null;
   call.keys.makings?.replace(makingsOf(call).filter(({ fingerprint }) => fingerprint !== key.fingerprint));
   const summary = `kept the keys and tokens that ${key.label} (${key.fingerprint}) made`;
-  call.control.record({ method: '/grove/undone/dismiss', summary, actor: call.actor });
+  recordAudit(call.node, { method: '/grove/undone/dismiss', summary, actor: call.actor });
   return key;
 }
 

@@ -1,24 +1,55 @@
-/** What a handler gets, and how it is tied to its entry in the contract. */
-
+/**
+ * The form of a method's entry, and what its handler gets. `npm run docs` writes docs/reference/methods.md from the entries, with
+ * their comments and those of their results.
+ */
 import type * as z from 'zod';
 import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
-import type { Endpoint } from '../transport/types.ts';
-import { contract, type MethodName, type ParamsOf, type ResultOf } from './contract/methods.ts';
+import type { Endpoint } from '../transport/index.ts';
 import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import type { Surroundings } from './results.ts';
 import type { Role } from './roles.ts';
-import { ownWords } from './schema-words.ts';
-import { refuseShape } from './schemas.ts';
-import type { NodeControl } from './served-node.ts';
+import type { ServedNode } from './served-node.ts';
 
-export type { Surroundings };
+export interface Entry<Schema extends z.ZodType = z.ZodType, Value = unknown, Paged extends Paging = Paging> {
+  /**
+   * The least role. `read` changes nothing, and shows neither a secret nor a file of the node's machine. `publish` changes params
+   * and trials. Apps need `admin`, because they run commands and their files can hold secrets.
+   */
+  readonly role: Role;
+  /** The least role with `dry_run: true`, so that a job for pull requests needs no key that can publish. */
+  readonly dryRunRole?: Role;
+  /** Although the method needs more than `read`, it stores nothing that a failed upgrade could take back. */
+  readonly storesNothing?: true;
+  /** The method takes `limit` and `offset`. True when the result is the list, or else the field of the result that has it. */
+  readonly paged?: Paged;
+  /** Called at the first request: schemas take memory, and a node is asked for few of its methods. */
+  readonly params: () => Schema;
+  readonly result: ResultType<Value>;
+}
 
-/** The parts of the node that methods use. */
-export interface MethodNode {
-  readonly control: NodeControl;
+type Paging = true | string;
+
+export interface Method<
+  Node extends ServedNode = ServedNode,
+  Schema extends z.ZodType = z.ZodType,
+  Value = unknown,
+  Paged extends Paging = Paging,
+> extends Entry<Schema, Value, Paged> {
+  run(
+    call: MethodCall<Node>,
+    params: z.output<Schema>,
+  ): Result<Value, Refusal> | Promise<Result<Value, Refusal>>;
+  /** Adds to a page what would take too long for the whole list. */
+  describePage?(call: MethodCall<Node>, page: Value): Promise<Value>;
+}
+
+/** What the server has for every call. */
+export interface ServerParts<Node extends ServedNode = ServedNode> {
+  readonly node: Node;
+  readonly methods: ReadonlyMap<string, { readonly role: Role }>;
   readonly keys: AuthorisedKeys;
   readonly endpoint: Endpoint;
   readonly enrolment: { readonly desk: EnrolmentDesk; readonly server: EnrolmentServer };
@@ -35,7 +66,7 @@ export interface MethodNode {
 }
 
 /** One call. */
-export interface MethodCall extends MethodNode {
+export interface MethodCall<Node extends ServedNode = ServedNode> extends ServerParts<Node> {
   readonly actor: RequestActor;
   /** The role of the caller's key. It suffices for the method; see `refuseBelow` for parts that need more. */
   readonly role: Role;
@@ -51,57 +82,44 @@ export interface MethodCall extends MethodNode {
 
 export type MethodOutcome = Result<Json, Refusal>;
 
-/** For answers that are plain JSON, which their types do not express. */
-export function asJson(result: Result<unknown, Refusal>): MethodOutcome {
-  return result.ok ? { ok: true, value: result.value as Json } : result;
+/** The parameters as a handler gets them: checked, and with their defaults. */
+export type ParsedBy<Params extends () => z.ZodType> = z.output<ReturnType<Params>>;
+
+/** Carries a type for the compiler. At run time it is empty. */
+export interface ResultType<Value> {
+  readonly type?: Value;
 }
 
-export interface Method<Name extends string = string> {
-  readonly name: Name;
-  run(call: MethodCall, params: { readonly [key: string]: Json }): MethodOutcome | Promise<MethodOutcome>;
+/** Declares a method's result. */
+export function result<Value>(): ResultType<Value> {
+  return {};
 }
 
-/** Ties a handler to its entry in the contract. A result with a field that the contract lacks is no `Method`, and so does not compile. */
-export function implement<Name extends MethodName, Outcome extends Result<ResultOf<Name>, Refusal>>(
-  name: Name,
-  handle: (call: MethodCall, params: ParamsOf<Name>) => Outcome | Promise<Outcome>,
-): MethodUnless<Name, Exclude<FieldsOf<ValueOf<Outcome>>, FieldsOf<ResultOf<Name>>>>;
-export function implement(
-  name: MethodName,
-  handle: (call: MethodCall, params: never) => Result<unknown, Refusal> | Promise<Result<unknown, Refusal>>,
-): unknown {
-  return defineMethod<z.ZodType>(name, contract[name].params, (call, params) => {
-    const run = async () => asJson(await handle(call, params as never));
-    const { request_id } = params as { readonly request_id?: string };
-    return request_id === undefined || name === '/grove/withdraw'
-      ? run()
-      : call.control.withdrawable(request_id, run);
-  });
+/** Gives a handler the types of its entry. A handler that answers with a field which `result` lacks makes no `Method`. */
+export type DefineMethod<Node extends ServedNode> = <
+  Schema extends z.ZodType,
+  Value,
+  Outcome extends Result<NoInfer<Value>, Refusal>,
+  Paged extends Paging = never,
+>(
+  entry: Entry<Schema, Value, Paged> & {
+    run(call: MethodCall<Node>, params: z.output<Schema>): Outcome | Promise<Outcome>;
+    describePage?(call: MethodCall<Node>, page: NoInfer<Value>): Promise<NoInfer<Value>>;
+  },
+) => Unless<Exclude<FieldsOf<ValueOf<Outcome>>, FieldsOf<Value>>, Method<Node, Schema, Value, Paged>>;
+
+export function methodsOf<Node extends ServedNode>(): DefineMethod<Node> {
+  // Only the compiler has work to do here.
+  return (entry) => entry as never;
 }
 
-type MethodUnless<Name extends string, Undeclared> = [Undeclared] extends [never]
-  ? Method<Name>
-  : { readonly notInContract: Undeclared };
+/** Defines a method of the node. */
+export const method = methodsOf<ServedNode>();
+
+type Unless<Undeclared, Defined> = [Undeclared] extends [never]
+  ? Defined
+  : { readonly notInResult: Undeclared };
 type ValueOf<Outcome> = Outcome extends { readonly ok: true; readonly value: infer Value } ? Value : never;
+
 /** The fields of a result, or of the rows of a list. */
 type FieldsOf<Value> = Value extends readonly (infer Row)[] ? keyof Row : keyof Value;
-
-/**
- * Ties a schema to a handler, so that a handler only ever sees parameters of its own shape. If `schema` is a function, it runs at
- * the first request: schemas take memory, and a node is asked for few of its methods.
- */
-function defineMethod<Schema extends z.ZodType>(
-  name: string,
-  schema: Schema | (() => Schema),
-  handle: (call: MethodCall, params: z.infer<Schema>) => MethodOutcome | Promise<MethodOutcome>,
-): Method {
-  let built: Schema | null = null;
-  return {
-    name,
-    run: (call, params) => {
-      built ??= typeof schema === 'function' ? schema() : schema;
-      const parsed = built.safeParse(params, { error: ownWords });
-      return parsed.success ? handle(call, parsed.data) : refuseShape(parsed.error, name);
-    },
-  };
-}

@@ -3,14 +3,14 @@ import { isFollowed, noticesOf } from '../../actors/index.ts';
 import { routeTo } from '../deploy/apps/methods/diagnose.ts';
 import { verdictsOf } from '../deploy/rollouts/actors/member-verdicts.ts';
 import type { GroveStore } from '../ports/index.ts';
-import { type GrantedLine, grantedLines, leadingRights, payloadView, signOfLife } from '../protocol/index.ts';
+import { type GrantedLine, grantedLines, leadingRights, payloadView } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
-import { connectedPeers, currentPayload, knownAddresses, knownReports } from './grove-view.ts';
-import type { ControlSources } from './node-view.ts';
-import type { LeadingKey } from './served-node.ts';
+import { currentPayload, knownAddresses, knownReports } from './grove-view.ts';
+import type { NodeView } from './node-view.ts';
+import type { LeadingKey } from './results.ts';
 
 // g[impl removal.keys-that-lead]
-export function leadingKeys(parts: ControlSources): readonly LeadingKey[] {
+export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
   const payload = currentPayload(parts);
   if (payload?.terms === undefined) return [];
   const rows = parts.store.leadingKeys();
@@ -42,7 +42,7 @@ function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedL
 
 // g[impl terms.heard]
 /** Addresses of a member come from its own links, from those of other members, or from an operator. */
-export function wasHeard(parts: ControlSources, fingerprint: string): boolean {
+export function wasHeard(parts: NodeView, fingerprint: string): boolean {
   if (knownReports(parts).known.get(fingerprint) !== undefined) return true;
   const row = knownAddresses(parts)[fingerprint];
   if (row === undefined) return false;
@@ -54,15 +54,11 @@ export function wasHeard(parts: ControlSources, fingerprint: string): boolean {
 
 const firstLinkWithinMs = 3_000;
 const lookEveryMs = 50;
-const answerWithinMs = 5_000;
-const askEveryMs = 1_000;
-/** All rounds together stay below the number of exchanges that a node keeps. */
-const askedAtOnceMax = 8;
 
 // g[impl terms.heard]
 /** `grove join` can answer on the member before its first link is made. */
 export function isHeardSoon(
-  parts: ControlSources,
+  parts: NodeView,
   fingerprint: string,
   { byReport = false } = {},
 ): Promise<boolean> {
@@ -71,66 +67,8 @@ export function isHeardSoon(
   );
 }
 
-// g[impl terms.away]
-/** A leader that has just started needs a moment for its links. */
-export async function stillAway(parts: ControlSources, fingerprints: readonly string[]) {
-  const answered = new Set<string>();
-  const members = () => verdictsOf(parts.system, parts.clock)?.members ?? [];
-  const away = () =>
-    members().filter(({ fp }) => fingerprints.includes(fp) && wasHeard(parts, fp) && !answered.has(fp));
-  const routes = () => away().map((member) => routeTo(member, members())?.map(({ fp }) => fp) ?? []);
-  await askForLife(parts, routes, answered, () => away().length === 0);
-  return away().map(({ fp, label }) => ({ fingerprint: fp, label }));
-}
-
-// g[impl terms.cut-off]
-/** Whether the leader seems to be followed, but no linked member answers. The publisher guards the other cases. */
-export async function hasOnlyDeadLinks(parts: ControlSources): Promise<boolean> {
-  const seemsFollowed = () => {
-    const notices = noticesOf(parts.system.supervisor.system);
-    const { standing, revocationVoices } = notices.supervisor;
-    return standing?.role === 'leader' && revocationVoices.length === 0 && isFollowed(notices);
-  };
-  const answered = new Set<string>();
-  const routes = () => [...connectedPeers(parts).keys()].map((fp) => [fp]);
-  return !(await askForLife(parts, routes, answered, () => answered.size > 0 || !seemsFollowed()));
-}
-
-// g[impl terms.sign-of-life]
-/**
- * The link of a machine that has lost its power stays open until its time-out, so only an answer counts. Adds those who answer to
- * `answered` until `isDone`. It asks repeatedly, because a route may change, and a member may be about to learn who leads.
- */
-function askForLife(
-  parts: ControlSources,
-  routes: () => readonly (readonly string[])[],
-  answered: Set<string>,
-  isDone: () => boolean,
-): Promise<boolean> {
-  const askedAt = new Map<string, number>();
-  const askAll = (waitedMs: number) => {
-    const lastAsked = (route: readonly string[]) => askedAt.get(route.join()) ?? -1;
-    for (const route of routes()
-      .toSorted((a, b) => lastAsked(a) - lastAsked(b))
-      .slice(0, askedAtOnceMax)) {
-      const member = route.at(-1);
-      if (member === undefined) continue;
-      askedAt.set(route.join(), waitedMs);
-      void parts.system.diagnose(signOfLife, [parts.ownFingerprint, ...route]).then((outcome) => {
-        if (!outcome.ok && outcome.reason === 'no-app') answered.add(member);
-      });
-    }
-  };
-  const look = (waitedMs: number) => {
-    if (isDone()) return true;
-    if (waitedMs % askEveryMs === 0) askAll(waitedMs);
-    return false;
-  };
-  return isTrueSoon(parts, look, answerWithinMs);
-}
-
-async function isTrueSoon(
-  { clock }: ControlSources,
+export async function isTrueSoon(
+  { clock }: NodeView,
   isTrue: (waitedMs: number) => boolean,
   withinMs = firstLinkWithinMs,
 ): Promise<boolean> {

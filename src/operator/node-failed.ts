@@ -1,6 +1,6 @@
 import { failureOf, type GroveSystem } from '../../actors/index.ts';
 import { problemOf } from '../protocol/index.ts';
-import type { Problem } from './index.ts';
+import type { Problem } from './served-node.ts';
 
 // i[impl library.gives-up]
 /** Null while the node works. It reads no database, because the node may have given up over that. */

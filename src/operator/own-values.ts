@@ -1,15 +1,17 @@
 /** This node's own values of the grove's params, each with the level that it comes from. */
 import { lastListing } from '../../actors/index.ts';
-import { isListed, isParamKind, isSealed, isSecretKind, valuesOf } from '../protocol/index.ts';
-import type { Payload } from '../protocol/types.ts';
+import { isListed, isParamKind, isSealed, isSecretKind, refusalOf, valuesOf } from '../protocol/index.ts';
+import type { Payload, Refusal, Result } from '../protocol/types.ts';
 import { currentPayload } from './grove-view.ts';
-import { type ParamStatus, showValue, sourceOf, type ValueSource } from './index.ts';
-import type { ControlSources } from './node-view.ts';
+import type { NodeView } from './node-view.ts';
+import type { ParamStatus } from './results.ts';
+import type { ValueSource } from './settings/types.ts';
+import { showValue, sourceOf } from './settings/views.ts';
 
 /** By the name of the param. */
 export type Sources = ReadonlyMap<string, ValueSource>;
 
-type OwnParts = Pick<ControlSources, 'system' | 'store' | 'ownFingerprint'>;
+type OwnParts = Pick<NodeView, 'system' | 'store' | 'ownFingerprint'>;
 
 /** By the payload that has removed the node. The search reads the history. */
 const keptPayloads = new WeakMap<Payload, Payload>();
@@ -39,17 +41,6 @@ function withStoredValues({ trial: _trial, ...held }: Payload, store: OwnParts['
   return { ...held, params, secrets: [], values: [] };
 }
 
-export function ownParams(
-  { store, ownFingerprint }: ControlSources,
-  payload: Payload,
-): readonly ParamStatus[] {
-  const changedAt = new Map(store.params().map(({ name, version_seq }) => [name, version_seq]));
-  return valuesOf(payload, ownFingerprint).map((value) => ({
-    ...showValue(payload, value),
-    version_seq: isSealed(value) ? value.seq : (changedAt.get(value.name) ?? payload.seq),
-  }));
-}
-
 // i[impl settings.source]
 /** Empty outside a grove. */
 export function ownSources(parts: OwnParts): Sources {
@@ -58,4 +49,18 @@ export function ownSources(parts: OwnParts): Sources {
   return new Map(
     valuesOf(payload, parts.ownFingerprint).map((value) => [value.name, sourceOf(payload, value)]),
   );
+}
+
+/** With `only`: the value of that param. */
+export function ownParams(node: OwnParts, only?: string): Result<readonly ParamStatus[], Refusal> {
+  const payload = ownPayload(node);
+  if (payload === null) return refusalOf('no-grove');
+  const changedAt = new Map(node.store.params().map(({ name, version_seq }) => [name, version_seq]));
+  const params = valuesOf(payload, node.ownFingerprint)
+    .filter(({ name }) => only === undefined || name === only)
+    .map((value) => ({
+      ...showValue(payload, value),
+      version_seq: isSealed(value) ? value.seq : (changedAt.get(value.name) ?? payload.seq),
+    }));
+  return { ok: true, value: params };
 }

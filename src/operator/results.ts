@@ -1,20 +1,10 @@
-/** The results that only methods have. Those that an embedding program reads too are declared beside `NodeControl` and `GroveSettings`. */
+/** The results of the node's own methods. */
 
-import type { JudgedRelease, MemberApps, Release } from '../deploy/apps/methods/fleet-results.ts';
-import type { AppPreviewView, AppView } from '../deploy/apps/methods/results.ts';
 import type { KnownKey, LeftBehind, MemberCount, Membership, StartingPoint } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
-import type { Diagnosis } from '../protocol/wire/diagnosis.ts';
 import type { Role } from './roles.ts';
-import type {
-  GroveStatus,
-  HistoryEntry,
-  LeadingKey,
-  MemberStanding,
-  ParamStatus,
-  PeerStatus,
-} from './served-node.ts';
-import type { LevelParam, NamedMember, Published, ValueSource } from './settings/types.ts';
+import type { GroveStatus } from './served-node.ts';
+import type { NamedMember, ShownValue } from './settings/types.ts';
 
 export type { Membership, MissingSecret } from '../protocol/index.ts';
 
@@ -102,7 +92,11 @@ export type SecretAdvice = {
   readonly commands: readonly string[];
 };
 
-export interface Changed extends Pick<Published, 'notes' | 'new_readers'> {
+export interface Changed {
+  /** The members that this change makes readers of existing secrets. */
+  readonly new_readers?: readonly (NamedMember & { readonly secrets: readonly string[] })[];
+  /** Sentences to show unchanged. */
+  readonly notes?: readonly string[];
   /** The new version. */
   readonly seq: number;
   readonly secret_advice?: readonly SecretAdvice[];
@@ -115,17 +109,6 @@ export interface AfterRemoval {
   readonly tokens_withdrawn?: readonly string[];
   /** The recovery key was made while the removed member led. */
   readonly made_recovery_key?: true;
-}
-
-/** The fields of `Published` are there when the change also concerns groups or own values. */
-export interface Renamed extends MembersChanged, AfterRemoval, Partial<Omit<Published, 'seq'>> {}
-
-export interface Invited extends Renamed {
-  /** The text for `/grove/join`; null when the node has no address that others can dial. */
-  readonly invite: string | null;
-  readonly already_member?: boolean;
-  /** The grove has signed apps, so the machine needs a list of signers. */
-  readonly needs_signers?: true;
 }
 
 /** What a key has made, and what still works of it. It includes what the listed keys have made in turn. */
@@ -173,67 +156,10 @@ export interface Joined extends Membership {
   readonly needs_signers?: true;
 }
 
-/** A member's state in the lists of members and of peers. */
-export interface MemberProgress
-  extends Pick<MemberStanding, 'state' | 'since' | 'text' | 'lost' | 'program'> {
-  /** The newest version that the member is known to have. */
-  readonly last_seq: number | null;
-}
-
-export interface ListedMember extends NamedMember, Partial<MemberProgress>, Pick<MemberStanding, 'machine'> {
-  /** Absent for a member without groups. */
-  readonly groups?: readonly string[];
-}
-
-export interface ShownMember extends Omit<MemberStanding, 'apps'>, MemberApps {}
-
-export interface ListedPeer extends PeerStatus, Partial<MemberProgress> {}
-
-export interface ListedParam extends LevelParam, Pick<ParamStatus, 'followers' | 'followers_unknown'> {}
-
-export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
-  readonly changes: readonly ListedChange[];
-}
-
-export type ListedChange = HistoryChange & {
-  readonly old_release?: JudgedRelease;
-  readonly new_release?: JudgedRelease;
-  /** In a rollback: the carried files that change, as lines for a person. */
-  readonly file_lines?: readonly string[];
-};
-
-export interface RolledBack extends Published {
-  readonly changes: readonly ListedChange[];
-  readonly release: Release;
-  /** The release that was in force at the place. */
-  readonly replaced?: Release;
-  readonly place: ValueSource;
-  /** The releases that the place had after `release`, newest first. `text` names the release and the reason. */
-  readonly passed_over?: readonly {
-    readonly release: Release;
-    readonly reason: 'failed' | 'never-ran' | 'unpromoted' | 'taken-back';
-    readonly text: string;
-  }[];
-  /** The leader does not know whether `release` worked at the place. A finding says so. */
-  readonly unproven?: true;
-}
-
 export interface StoredPayload {
   readonly payload: Json;
   readonly signature: string;
   readonly leader_key: string | null;
-}
-
-export interface FileApplied extends Published {
-  /** The labels that no member has, and that were left out. */
-  readonly not_joined?: readonly string[];
-  /** `hidden`: the values look like a secret, and are emptied. */
-  readonly changes: readonly (HistoryChange & { readonly hidden?: true })[];
-  /** Names of a flat file that became secrets. */
-  readonly sealed?: readonly string[];
-  /** Names in the file that stand for a param of another spelling. */
-  readonly renamed: readonly { readonly from: string; readonly to: string }[];
-  readonly warnings: readonly string[];
 }
 
 export interface Leaders {
@@ -328,53 +254,96 @@ export interface TokenCreated extends ListedToken {
   readonly notes?: readonly string[];
 }
 
-export interface Warned {
-  /** Parts of the definition that will probably not do what its author meant. */
-  readonly warnings?: readonly string[];
+/** A result as JSON has it. An interface does not count as JSON. */
+export type Plain<Value> = Json extends Value
+  ? Value
+  : Value extends string | number | boolean | null | undefined
+    ? Value
+    : Value extends readonly (infer Item)[]
+      ? readonly Plain<Item>[]
+      : { [Field in keyof Value]: Plain<Value[Field]> };
+
+export interface HistoryEntry {
+  readonly seq: number;
+  readonly created_at: string;
+  readonly received_at: string;
+  /** Who asked for it; null on a node that did not publish it. */
+  readonly actor: RequestActor | null;
+  readonly changes: readonly HistoryChange[];
+  /** What the operator said of the version; absent on a node that did not publish it. */
+  readonly message?: string;
+  /** The version from which another leader's history replaced this version. */
+  readonly set_aside_by?: number;
+  /** Of a set-aside version, whose `seq` another version may share. */
+  readonly hash?: string;
+  /** Who leads from this version on, when that changed. */
+  readonly leader?: NamedMember;
+  /** The standbys from this version on, by rank, if this version changed them. */
+  readonly standbys?: readonly NamedMember[];
+  /** The member that the leader gives the grove to with this version. */
+  readonly next_leader?: NamedMember;
+  /** This version names the recovery key of the grove for the first time. */
+  readonly names_recovery_key?: true;
+  /** This version sets the grove's capacity. */
+  readonly capacity_bytes?: number;
+  /** What this version asks members to try again, such as `shop on clinic-7`. */
+  readonly retry?: string;
+  /** What this version asks members to restart. */
+  readonly restart?: string;
+  /** Whose hold this version asks members to end. */
+  readonly resume?: string;
+  /** The version before is not stored here, so `changes` is empty. */
+  readonly is_first_stored?: true;
 }
 
-export interface Scheduled {
-  /** `accepted`: the app has begun to apply the change. */
-  readonly schedule: 'accepted' | 'not_scheduled';
-  readonly generation: number;
+/** A version that a member had, and those of its changes that are not in force. */
+export interface UndoneVersion {
+  readonly seq: number;
+  readonly hash: string;
+  readonly noticed_at: string;
+  /** The peer that reported the version; null when this node had it. */
+  readonly heard_from: NamedMember | null;
+  /** False: a member claims the version, and has not shown it. The lists are empty then. */
+  readonly is_verified: boolean;
+  /** The leader lacks the version at which the two sides parted, and cannot tell what is undone. It lists only certain removals. */
+  readonly is_base_unknown?: true;
+  /** The version had revoked them. */
+  readonly members_back: readonly NamedMember[];
+  /** The version had invited or renamed them. */
+  readonly members_lost: readonly NamedMember[];
+  /** The version had removed them as standbys, and they are standbys again or lead. */
+  readonly standbys_back: readonly NamedMember[];
+  /** The version had added them as standbys. */
+  readonly standbys_lost: readonly NamedMember[];
+  /** Names, on whatever level. */
+  readonly params: readonly string[];
+  readonly secrets: readonly string[];
+  /** The same with their levels. */
+  readonly values: readonly {
+    readonly name: string;
+    readonly secret: boolean;
+    readonly source: 'grove' | 'group' | 'member';
+    readonly group?: string;
+    readonly member?: NamedMember;
+  }[];
+  readonly groups: readonly (NamedMember & { readonly group: string; readonly change: 'joined' | 'left' })[];
+  readonly trials: readonly { readonly trial: number; readonly change: 'started' | 'ended' }[];
+  readonly blocks_secrets: boolean;
 }
 
-export interface AppCreated extends Warned {
-  readonly app: string;
-  readonly generation: number;
-}
-
-export interface AppApplied extends Scheduled, Warned {
-  readonly app: string;
-  readonly created: boolean;
-  /** The fields of the definition that changed. */
-  readonly changed: readonly string[];
-}
-
-export interface AppPreviewed extends AppPreviewView, Warned {}
-
-/** It also has the other fields of the app's definition, in the form that `/apps/create` takes. */
-export interface ShownApp extends Omit<AppView, 'definition'> {
-  readonly app: string;
-  /** Of an app that the grove assigned. */
-  readonly signed?: { readonly digest: string; readonly signer: string };
-}
-
-export interface Mapped extends Scheduled {
-  readonly app: string;
-  readonly app_param: string;
-  readonly grove_param: string;
-  /** The app param got a new value. */
-  readonly applied: boolean;
-  /** The version of that value; null while the node waits for the key of a secret. */
-  readonly seq: number | null;
-}
-
-export interface Diagnosed extends NodeDiagnosed {
-  readonly app: string;
-}
-
-export interface NodeDiagnosed extends Diagnosis {
+/** A key that can take the grove although the leader gave it no grant. Only a recovery ends that. */
+export interface LeadingKey {
   readonly fingerprint: string;
-  readonly label: string;
+  readonly label: string | null;
+  readonly why: 'former-leader' | 'earlier-grant';
+  readonly is_member: boolean;
+  readonly is_destroyed: boolean;
+}
+
+/** One of this node's own values. */
+export interface ParamStatus extends ShownValue {
+  readonly version_seq: number;
+  /** On the leader: members with an app or a watcher that follows the param, and members that have joined and cannot say. */
+  readonly followers?: number;
+  readonly followers_unknown?: number;
 }

@@ -1,68 +1,81 @@
-/** Finds the handler of a request, and checks the role that the contract demands. */
-
-import { inviteMethods } from '../daemon/methods/invite.ts';
-import { withStanding } from '../daemon/methods/lists.ts';
-import { fleetMethods } from '../deploy/apps/methods/fleet.ts';
-import { appsMethods } from '../deploy/apps/methods/index.ts';
-import { sourcesMethods } from '../deploy/files/methods/index.ts';
-import { settingsFileMethods } from '../deploy/rollouts/methods/publish/index.ts';
-import { printable } from '../protocol/index.ts';
-import type { Json } from '../protocol/types.ts';
-import { type MethodName, roleNeededFor } from './contract/methods.ts';
-import { isChange, refuseInDowngradeWindow } from './downgrade-window.ts';
-import { refuse } from './errors.ts';
-import { eventsMethods } from './handlers/events.ts';
-import { settingsMethods } from './handlers/settings.ts';
-import type { Method, MethodCall, MethodOutcome } from './method.ts';
-import { groveMethods } from './methods/grove.ts';
-import { keysMethods } from './methods/keys.ts';
-import { revokeMethod } from './methods/revoke.ts';
-import { serverMethods } from './methods/server.ts';
-import { successionMethods } from './methods/succession.ts';
-import { tokenMethods } from './methods/tokens.ts';
-import { withPages } from './pages.ts';
+/** Answers one call with its entry: checks the role and the parameters, runs the handler, and cuts a page out of its answer. */
+import * as z from 'zod';
+import { memoized, printable, refuse } from '../protocol/index.ts';
+import type { Json, Refusal, Result } from '../protocol/types.ts';
+import { refuseInDowngradeWindow } from './downgrade-window.ts';
+import type { Entry, Method, MethodCall } from './method.ts';
 import { refuseBelow } from './roles.ts';
+import { ownWords } from './schema-words.ts';
+import { countSchema, refuseShape } from './schemas.ts';
 
-/** A method of the contract that has no handler does not compile here. */
-const handlers: { readonly [Name in MethodName]: Method } = byName([
-  ...serverMethods,
-  ...eventsMethods,
-  ...keysMethods,
-  ...groveMethods,
-  ...fleetMethods,
-  ...inviteMethods,
-  ...settingsMethods,
-  ...settingsFileMethods,
-  ...sourcesMethods,
-  revokeMethod,
-  ...successionMethods,
-  ...tokenMethods,
-  ...appsMethods,
-]);
+/** More than the longest list has. */
+const entriesMax = 100_000;
 
-const methods: ReadonlyMap<string, Method> = new Map(
-  Object.entries(handlers).map(([name, method]) => [name, withStanding(withPages(method))]),
-);
+const pageSchema = z.object({
+  limit: countSchema(1, entriesMax).default(entriesMax),
+  offset: countSchema(0, entriesMax).default(0),
+});
 
-export const methodNames: readonly string[] = [...methods.keys()];
+type Params = { readonly [key: string]: Json };
 
-/** Answers one call. A handler that throws is a fault of the node: the caller turns it into `internal`. */
+/** A handler that throws is a fault of the node: the caller turns it into `internal`. */
 export async function runMethod(
   name: string,
+  method: Method | undefined,
   call: MethodCall,
-  params: { readonly [key: string]: Json },
-): Promise<MethodOutcome> {
-  const method = methods.get(name);
+  params: Params,
+): Promise<Result<unknown, Refusal>> {
   // i[impl request.unknown-method]
   if (method === undefined)
     return refuse('unknown_method', `this node has no method ${printable(name, 128)}`);
-  return (
-    refuseBelow(roleNeededFor(name, params), call.role, name) ??
-    (isChange(name, params) ? refuseInDowngradeWindow(call.control.wayBack()) : null) ??
-    (await method.run(call, params))
-  );
+  const { role, dryRunRole = role, storesNothing, paged } = method;
+  const isDryRun = params.dry_run === true;
+  // A method counts as a change unless its entry says otherwise, so that a new one cannot be forgotten.
+  const isChange = role !== 'read' && storesNothing !== true && !isDryRun;
+  const refusal =
+    // i[impl roles.preview]
+    refuseBelow(isDryRun ? dryRunRole : role, call.role, name) ??
+    (isChange ? refuseInDowngradeWindow(call.node) : null);
+  return refusal ?? (paged === undefined ? runHandler : runPaged)(name, method, call, params);
 }
 
-function byName<Listed extends Method>(listed: readonly Listed[]): Record<Listed['name'], Method> {
-  return Object.fromEntries(listed.map((method) => [method.name, method])) as Record<Listed['name'], Listed>;
+const schemaOf = memoized((entry: Entry) => entry.params());
+
+/** `within` names the request in a refusal. */
+export function parseParams<Schema extends z.ZodType>(
+  entry: Entry<Schema>,
+  params: unknown,
+  within: string,
+): Result<z.output<Schema>, Refusal> {
+  const parsed = (schemaOf(entry) as Schema).safeParse(params, { error: ownWords });
+  return parsed.success ? { ok: true, value: parsed.data } : refuseShape(parsed.error, within);
+}
+
+async function runHandler(name: string, method: Method, call: MethodCall, params: Params) {
+  const parsed = parseParams(method, params, name);
+  if (!parsed.ok) return parsed;
+  const run = async () => method.run(call, parsed.value);
+  const { request_id } = params;
+  return typeof request_id !== 'string' || name === '/grove/withdraw'
+    ? run()
+    : call.node.withdrawable(request_id, run);
+}
+
+// i[impl request.pages]
+/** Without `limit` and `offset` a list is whole. */
+async function runPaged(
+  name: string,
+  method: Method,
+  call: MethodCall,
+  { limit, offset, ...params }: Params,
+): Promise<Result<unknown, Refusal>> {
+  const page = pageSchema.safeParse({ limit, offset }, { error: ownWords });
+  if (!page.success) return refuseShape(page.error, name);
+  const whole = await runHandler(name, method, call, params);
+  if (!whole.ok) return whole;
+  const { offset: first, limit: most } = page.data;
+  const cut = (list: unknown) => (list as readonly Json[]).slice(first, first + most);
+  const [field, answer] = [method.paged, whole.value as Params];
+  const value = typeof field === 'string' ? { ...answer, [field]: cut(answer[field]) } : cut(answer);
+  return { ok: true, value: (await method.describePage?.(call, value)) ?? value };
 }

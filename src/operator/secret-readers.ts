@@ -16,24 +16,25 @@ import {
   withLevels,
 } from '../protocol/index.ts';
 import type { Change, Payload, Refusal, Secret } from '../protocol/types.ts';
+import { versionOf } from './grove-view.ts';
 import type { Changed, SecretAdvice } from './results.ts';
-import type { NodeControl } from './served-node.ts';
+import type { ServedNode } from './served-node.ts';
 
 /**
  * Call it before a change of members or leaders, and the result after it: that gives the fields of the answer about readers of secrets.
  * `publishChange` describes the changes of params, also in a dry run.
  */
 export function watchReaders(
-  control: NodeControl,
+  node: ServedNode,
   change: Change,
 ): (after?: Payload | null) => Omit<Changed, 'seq'> {
-  const before = change.kind === 'settings' || change.kind === 'trial' ? null : payloadInForce(control);
+  const before = change.kind === 'settings' || change.kind === 'trial' ? null : payloadInForce(node);
   // After a hand-over this node may be a follower already, whose status has no such advice.
-  const forNext = before === null ? [] : forNextLeader(control, change, before);
-  return (after = payloadInForce(control)) => {
+  const forNext = before === null ? [] : forNextLeader(node, change, before);
+  return (after = payloadInForce(node)) => {
     if (before === null || after === null || secretsByKey(before).size === 0) return {};
     const advice = [
-      ...ofRemoved(control, before, after),
+      ...ofRemoved(node, before, after),
       ...ofOwnSecrets(before, after),
       ...ofFormerLeaders(change, before, after),
       ...forNext,
@@ -45,8 +46,8 @@ export function watchReaders(
   };
 }
 
-function payloadInForce(control: NodeControl): Payload | null {
-  const held = control.version();
+function payloadInForce(node: ServedNode): Payload | null {
+  const held = versionOf(node);
   return held.ok ? held.value : null;
 }
 
@@ -83,8 +84,8 @@ export function describeReaderChanges(
 }
 
 /** No operator is there when a machine enrols, so the answer to a new token names the secrets that the machine will read. */
-export function tokenNotes(control: NodeControl, groups: readonly string[]): readonly string[] {
-  const held = payloadInForce(control);
+export function tokenNotes(node: ServedNode, groups: readonly string[]): readonly string[] {
+  const held = payloadInForce(node);
   if (held === null) return [];
   const machine = { fp: '0'.repeat(64), label: 'Every machine with this token' };
   const joined = editedGroups(held.groups, joining(machine.fp, groups));
@@ -136,17 +137,17 @@ function isReader(secret: Secret, fingerprint: string): boolean {
 }
 
 // g[impl secret.exposed]
-function ofRemoved(control: NodeControl, before: Payload, after: Payload): readonly SecretAdvice[] {
+function ofRemoved(node: ServedNode, before: Payload, after: Payload): readonly SecretAdvice[] {
   const removed = new Set(before.members.map(({ fp }) => fp));
   for (const { fp } of after.members) removed.delete(fp);
-  return removed.size === 0 ? [] : exposedInStatus(control, (fingerprint) => removed.has(fingerprint));
+  return removed.size === 0 ? [] : exposedInStatus(node, (fingerprint) => removed.has(fingerprint));
 }
 
 // g[impl secret.next-leader]
 /** Each node has its own record of removals, and no payload tells a member of those before it joined. */
-function forNextLeader(control: NodeControl, change: Change, held: Payload): readonly SecretAdvice[] {
+function forNextLeader(node: ServedNode, change: Change, held: Payload): readonly SecretAdvice[] {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add)) return [];
-  const exposed = exposedInStatus(control, () => true);
+  const exposed = exposedInStatus(node, () => true);
   if (exposed.length === 0) return [];
   const label = held.members.find(({ fp }) => fp === change.fp)?.label ?? change.fp;
   const message = `if ${label} joined after that, its status will not name these secrets when it leads: keep this list until they have new values`;
@@ -154,10 +155,10 @@ function forNextLeader(control: NodeControl, change: Change, held: Payload): rea
 }
 
 function exposedInStatus(
-  control: NodeControl,
+  node: ServedNode,
   isAbout: (fingerprint: string) => boolean,
 ): readonly SecretAdvice[] {
-  const status = control.status();
+  const status = node.status();
   return (status.is_member ? status.advice : [])
     .filter(({ code, fingerprint }) => code === 'secrets-exposed' && isAbout(fingerprint ?? ''))
     .map(({ code, message }) => ({ code, message, commands: [] }));

@@ -15,13 +15,13 @@ import {
 } from '../protocol/index.ts';
 import type { Named } from '../text/index.ts';
 import type { Refused } from './errors.ts';
-import type { MemberStanding, NodeControl, PeerStatus } from './served-node.ts';
+import { versionOf } from './grove-view.ts';
+import type { KnownMember, PeerStatus, ServedNode } from './served-node.ts';
 
 type KnownPeer = Pick<
   PeerStatus,
   'fingerprint' | 'connected' | 'addresses' | 'reached_at' | 'given_at' | 'behind_nat' | 'last_connected_at'
 >;
-type KnownMember = Named & Pick<MemberStanding, 'state' | 'since' | 'seq' | 'heard_at'>;
 
 /** What the leader knows of the other members. */
 export interface FleetEvidence {
@@ -36,25 +36,23 @@ export interface FleetEvidence {
 const namedMax = 10;
 const running: readonly KnownMember['state'][] = ['up-to-date', 'applying', 'failing', 'behind'];
 
-type Control = Pick<NodeControl, 'status' | 'peers' | 'rollout' | 'version'>;
-
 /** Null when the removal may go ahead. `successorAt`: the address of a new machine that replaces the hub in the same version. */
 export function refuseStranding(
-  control: Control,
+  node: ServedNode,
   hub: Named | undefined,
   successorAt?: string,
 ): Refused | null {
-  return hub === undefined ? null : (refuseStrandingAll(control, [hub], successorAt)[0] ?? null);
+  return hub === undefined ? null : (refuseStrandingAll(node, [hub], successorAt)[0] ?? null);
 }
 
 // g[impl removal.last-hub]
 /** For members that go in one version: none of them counts as another hub, or as stranded. */
 export function refuseStrandingAll(
-  control: Control,
+  node: ServedNode,
   gone: readonly Named[],
   successorAt?: string,
 ): readonly Refused[] {
-  const [status, peers] = [control.status(), control.peers()];
+  const [status, peers] = [node.status(), node.peers()];
   if (!status.is_member || status.role !== 'leader' || !peers.ok) return [];
   const hubs = new Set(hubsAmong(peers.value).map(({ fingerprint }) => fingerprint));
   const goneHubs = gone.filter(({ fingerprint }) => hubs.has(fingerprint));
@@ -62,7 +60,7 @@ export function refuseStrandingAll(
   const lists = new Map<number, readonly string[] | null>();
   const listedBy = (seq: number) => {
     if (!lists.has(seq)) {
-      const version = control.version(seq);
+      const version = versionOf(node, seq);
       lists.set(seq, version.ok ? memberFingerprints(version.value) : null);
     }
     return lists.get(seq) ?? null;
@@ -70,7 +68,7 @@ export function refuseStrandingAll(
   const leaving = new Set(gone.map(({ fingerprint }) => fingerprint));
   const fleet = {
     peers: peers.value,
-    members: control.rollout().members.filter(({ fingerprint }) => !leaving.has(fingerprint)),
+    members: node.memberStates().filter(({ fingerprint }) => !leaving.has(fingerprint)),
     wasDialled: status.was_dialled === true,
     listedBy,
   };

@@ -9,10 +9,12 @@ import { findProblems } from '../../src/daemon/problems/problems.ts';
 import type { AppAsk } from '../../src/deploy/apps/rules/app-types.ts';
 import { brotli } from '../../src/deploy/files/brotli.ts';
 import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
+import type { Rollout } from '../../src/deploy/rollouts/methods/results.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
 import { createDeploySystem, type DeploySystem, type DeploySystemOptions } from '../../src/deploy/system.ts';
 import type { Rollout } from '../../src/operator/index.ts';
+import type { DeploySystem } from '../../src/deploy/system.ts';
 import type {
   Clock,
   GroveStore,
@@ -404,8 +406,8 @@ export function adviceOf({ system, store, clock, fingerprint: ownFingerprint }: 
 }
 
 /** What the node answers to how the newest version fares. */
-export function rollout({ system, store, clock, startedMs, fingerprint: ownFingerprint }: TestNode): Rollout {
-  return rolloutOf({ system, store, clock, ownFingerprint, startedMs, loopbackOnly: false }, 'UTC');
+export function rollout({ system, store, clock, fingerprint: ownFingerprint }: TestNode): Rollout {
+  return rolloutOf({ system, store, clock, ownFingerprint }, 'UTC');
 }
 
 export function addressOf(number: number): string {

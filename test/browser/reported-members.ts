@@ -4,8 +4,9 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { startNode } from '../../src/daemon/index.ts';
+import type { NodeControl } from '../../src/daemon/library/checked-control.ts';
 import { followedBy } from '../../src/deploy/apps/index.ts';
-import { type NodeControl, packageVersion } from '../../src/operator/index.ts';
+import { packageVersion } from '../../src/operator/index.ts';
 import {
   appOfParam,
   entryParams,

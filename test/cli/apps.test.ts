@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
+import { listApps, showApp } from '../../src/deploy/apps/methods/app-views.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
@@ -22,7 +23,7 @@ async function text(...argv: readonly string[]): Promise<string> {
   return stdout;
 }
 
-const apps = () => node.control.apps.list().map(({ app }) => app);
+const apps = () => listApps(node.served).map(({ app }) => app);
 
 /** Runs a command without quoted words, and lets the commands of the apps end. */
 async function done(words: string): Promise<string> {
@@ -61,7 +62,7 @@ describe('apps create', () => {
       on_change: ['sh', '-c', 'echo "$PARAM_GREETING"'],
       install: ['/bin/install', 'web'],
     });
-    expect(node.control.apps.show('web')).toMatchObject({ value: { definition } });
+    expect(showApp(node.served, 'web')).toMatchObject({ value: { definition } });
   });
 
   const yaml = `app: web
@@ -80,7 +81,7 @@ on_change: [/usr/local/bin/changed]
     const piped = await run(['apps', 'create', '--from', '-'], JSON.stringify({ app: 'mail' }));
     expect(piped.exitCode).toBe(0);
     expect(apps()).toEqual(['mail', 'web', 'web-2']);
-    expect(node.control.apps.show('web-2')).toMatchObject({
+    expect(showApp(node.served, 'web-2')).toMatchObject({
       value: {
         definition: { name: 'web-2', on_change: { command: ['/usr/local/bin/changed'] } },
       },
@@ -193,13 +194,10 @@ describe('apps hold', () => {
     expect(await text('apps', 'hold', 'web', '--last-good', '--for', '6h')).toBe(
       'web goes back to its last good values\nweb is held for 6h, or until `apps resume web`\n',
     );
-    expect(node.control.apps.show('web')).toHaveProperty(
-      'value.hold.until',
-      expect.stringContaining('T18:00'),
-    );
+    expect(showApp(node.served, 'web')).toHaveProperty('value.hold.until', expect.stringContaining('T18:00'));
     node.grove.advance(500);
     await done('apps resume web');
-    expect(node.control.apps.show('web')).not.toHaveProperty('value.hold');
+    expect(showApp(node.served, 'web')).not.toHaveProperty('value.hold');
   });
 
   it.each(['6', '0', '400d'])('refuses --for %s before it asks the node', async (time) => {

@@ -84,7 +84,7 @@ describe('with --json', () => {
     expect(await json('grove', 'revoke', other, '--expect-seq', '4')).toEqual({ seq: 5, members_count: 1 });
     expect(await json('grove', 'leave', '--accept=leader-leaves')).toEqual({});
     const { transport, fingerprint } = await node.addLeader();
-    const execute = vi.spyOn(node.control, 'execute');
+    const execute = vi.spyOn(node.served, 'execute');
     const joined = await json(
       'grove',
       'join',

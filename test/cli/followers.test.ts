@@ -12,7 +12,12 @@ function run(words: string, stdin = '') {
 function listWith(fields: object): void {
   const listed = node.control.params();
   if (listed.ok)
-    node.control.params = () => ({ ok: true, value: listed.value.map((row) => ({ ...row, ...fields })) });
+    node.methods['/grove/params'].run = (_call, { name }) => ({
+      ok: true,
+      value: listed.value
+        .filter((row) => name === undefined || row.name === name)
+        .map((row) => ({ ...row, ...fields })),
+    });
 }
 
 beforeEach(async () => {

@@ -1,6 +1,9 @@
 /** `grove rollout`, and commands that wait for it. The members are real nodes, whose time passes when a test says so. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
+import { failedOn } from '../../src/deploy/releases/methods/undo.ts';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { progressOf } from '../../src/deploy/rollouts/methods/version-progress.ts';
 import { sharedSettings } from '../../src/simulation/reference-fleet.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
@@ -239,8 +242,8 @@ it('a member that was lost after the awaited version fails the wait, although a 
   settle();
   await node.own.set('motd', 'talofa');
   settle();
-  expect(node.control.rollout().is_through).toBe(true);
-  const looks = vi.spyOn(node.control, 'rollout');
+  expect(rolloutOf(node.served).is_through).toBe(true);
+  const looks = vi.spyOn(node.methods['/grove/rollout'], 'run');
   await expect.poll(() => looks.mock.calls.length).toBeGreaterThan(1);
   interrupt.abort();
   expect(await waiting).toMatchObject(
@@ -277,10 +280,10 @@ it.each([
       exitCode: Number(command[0] === '/bin/healthy' && tries() <= failures),
     });
     // The members' time passes while the command looks at them.
-    const { rollout } = node.control;
-    vi.spyOn(node.control, 'rollout').mockImplementation((timeZone) => {
+    const { run: rollout } = node.methods['/grove/rollout'];
+    vi.spyOn(node.methods['/grove/rollout'], 'run').mockImplementation((...asked) => {
       setImmediate(() => node.grove.advance(2_000));
-      return rollout(timeZone);
+      return rollout(...asked);
     });
     expect(await run('set shop open --timeout 3600')).toMatchObject({
       exitCode,
@@ -370,18 +373,18 @@ it.each([
 ])('with TZ="%s", a wait works, and asks for times in the zone %s', async (zone, asked) => {
   vi.stubEnv('TZ', zone);
   onTestFinished(() => void vi.unstubAllEnvs());
-  const looks = vi.spyOn(node.control, 'rollout');
+  const looks = vi.spyOn(node.methods['/grove/rollout'], 'run');
   expect((await run('rollout --wait')).exitCode).toBe(0);
-  expect(looks.mock.lastCall?.[0]).toBe(asked);
+  expect(looks.mock.lastCall?.[1].time_zone).toBe(asked);
 });
 
 /** The members' time passes with the pauses of the command's wait. */
 function passTimeInPauses() {
   const [pauses, beganMs] = [skipPauses(), westport.clock.now()];
-  const { rollout } = node.control;
-  vi.spyOn(node.control, 'rollout').mockImplementation((timeZone) => {
+  const { run: rollout } = node.methods['/grove/rollout'];
+  vi.spyOn(node.methods['/grove/rollout'], 'run').mockImplementation((...asked) => {
     setImmediate(() => node.grove.advance(Math.max(0, beganMs + pauses.totalMs - westport.clock.now())));
-    return rollout(timeZone);
+    return rollout(...asked);
   });
   return pauses;
 }
@@ -396,13 +399,13 @@ it('an app that undid or still tries other params neither ends nor holds up the 
   const failed = node.own.seq;
   const stateAfter = async (ms: number) => {
     node.grove.advance(ms);
-    const progress = await node.control.changes?.progress(node.own.seq);
+    const progress = await progressOf(node.served, node.own.seq);
     return progress?.ok && progress.value.state;
   };
   await node.own.set('motd', 'new');
   await node.own.set('banner', 'new');
   expect([await stateAfter(10_000), await stateAfter(30_000)]).toEqual(['waiting', 'confirmed']);
-  expect(await node.control.changes?.failedOn(westport.fingerprint)).toBe(failed);
+  expect(await failedOn(node.served, westport.fingerprint)).toBe(failed);
   await node.own.set('greeting', 'fixed');
   expect([await stateAfter(3_000), await stateAfter(120_000)]).toEqual(['waiting', 'confirmed']);
 });
@@ -519,7 +522,7 @@ it('prints a failure when it is reported, and goes on waiting for the next try',
   const waiting = run('set greeting bad --wait', { signal: interrupt.signal });
   await expect.poll(() => node.own.param('greeting')).toBe('bad');
   node.grove.advance(5_000);
-  const looks = vi.spyOn(node.control, 'rollout');
+  const looks = vi.spyOn(node.methods['/grove/rollout'], 'run');
   await expect.poll(() => looks.mock.calls.length).toBeGreaterThan(2);
   interrupt.abort();
   expect((await waiting).stderr.match(/Westport: greeting failed .*exited with 3/g)).toHaveLength(1);

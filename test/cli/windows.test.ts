@@ -1,6 +1,7 @@
 /** What the leader's commands say about maintenance windows. The members are real nodes, on a Thursday at noon. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
+import { progressOf } from '../../src/deploy/rollouts/methods/version-progress.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { ctl } from './ctl.ts';
@@ -282,7 +283,7 @@ it('the wait of a restart ends with the verdict of its probation, also for an ap
     );
     const states = new Set<string | false>();
     for (let seconds = 0; seconds < 20; seconds += 1) {
-      const progress = await node.control.changes?.progress(seq);
+      const progress = await progressOf(node.served, seq);
       states.add(progress?.ok === true && progress.value.state);
       node.grove.advance(1_000);
     }

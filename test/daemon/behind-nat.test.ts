@@ -1,15 +1,15 @@
 /** Whole nodes in this process, whose leader cannot be dialled: invites and tokens name a closed port in its place. */
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { ControlSources } from '../../src/daemon/control/control-sources.ts';
 import { InvitedDials } from '../../src/daemon/control/invited-dials.ts';
 import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
 import { singleHubAdvice } from '../../src/daemon/problems/reach.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { enrolmentLimits } from '../../src/operator/enrolment/limits.ts';
 import { passingAlpn } from '../../src/operator/enrolment/passing-member.ts';
-import { currentPayload } from '../../src/operator/grove-view.ts';
+import { currentPayload, versionOf } from '../../src/operator/grove-view.ts';
 import { askToEnrol, connectOver } from '../../src/operator/index.ts';
-import type { ControlSources } from '../../src/operator/node-view.ts';
 import {
   decodeEnrolmentToken,
   decodeInvite,
@@ -207,7 +207,7 @@ it('the version that admits a machine has its keys: directly, through a member, 
   // These machines never link, so the leader has no report of theirs.
   const [direct, passed, late] = [await stranger(), await stranger(), await stranger()];
   const opened = ({ signer }: typeof direct) => {
-    const payload = must(office.control.version());
+    const payload = must(versionOf(office.served));
     return valuesOf(payload, signer.fingerprint).flatMap((value) =>
       isSealed(value) ? [`${value.name} ${must(openValue(payload, value, signer))}`] : [],
     );
@@ -220,7 +220,7 @@ it('the version that admits a machine has its keys: directly, through a member, 
   expect(await askToEnrol({ ...late, token: leaderOnly })).toMatchObject({ reason: { kind: 'refused' } });
   await office.run('invite', late.signer.fingerprint, 'late', '--group', 'north');
   expect(opened(late)).toEqual(wanted);
-  const south = must(office.control.version()).values?.find(({ on }) => on === 'south');
+  const south = must(versionOf(office.served)).values?.find(({ on }) => on === 'south');
   expect(south).toMatchObject({ for: [{ fp: office.fingerprint }] });
 });
 

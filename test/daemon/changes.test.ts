@@ -2,6 +2,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { failedOn } from '../../src/deploy/releases/methods/undo.ts';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
@@ -22,7 +24,7 @@ async function install(node: OperatedNode, app: string, ...names: readonly strin
 
 function until(leader: OperatedNode, label: string, wanted: object) {
   return expect
-    .poll(() => leader.control.rollout().members.find((member) => member.label === label))
+    .poll(() => rolloutOf(leader.served).members.find((member) => member.label === label))
     .toMatchObject(wanted);
 }
 
@@ -80,7 +82,7 @@ describe('the --wait of a change', () => {
       expect(await leader.run('set', 'ntp', 'new', '--wait')).toContain('warning: apps fail on site');
     for (const words of [['rollout'], ['set', 'ntp', 'new', '--all'], ['set', 'release', 'bad']])
       expect((await leader.attempt(...words, '--timeout', '0.3')).exitCode).toBe(4);
-    await expect.poll(() => leader.control.changes?.failedOn(site.fingerprint)).toBe(seq);
+    await expect.poll(() => failedOn(leader.served, site.fingerprint)).toBe(seq);
     await leader.run('undo', String(seq), '--wait', '--all');
     expect(await site.json('params')).toMatchObject([{ name: 'colour' }, { name: 'ntp' }]);
   });
@@ -336,7 +338,7 @@ describe('a leader that lacks the predecessor of a version', () => {
   it('neither undoes nor blames that version, and its advice works', async () => {
     const { leader, site, seq } = await restoredAfter(['set', 'release', 'bad']);
     await until(leader, 'site', { state: 'failing' });
-    expect(await leader.control.changes?.failedOn(site.fingerprint)).toBeNull();
+    expect(await failedOn(leader.served, site.fingerprint)).toBeNull();
     const { stderr } = await leader.attempt('undo');
     expect(stderr).toMatch(new RegExp(`less than a minute old.*revert ${seq} NAME`));
     await leader.run('revert', String(seq), 'release', '--wait');

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { DefinitionsDirectory } from '../../src/daemon/definitions-directory.ts';
 import { silentNodeLog } from '../../src/daemon/log.ts';
-import { createAppsControl } from '../../src/deploy/apps/methods/app-views.ts';
 import { StoreError } from '../../src/store/index.ts';
 import { TestGrove } from '../actors/test-grove.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
@@ -22,11 +21,11 @@ it.each(['audit', 'app'])(
     write.mockImplementation(() => {
       throw new StoreError('disk_full', 'no room left');
     });
-    const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
+    const node = { system, store, clock, ownFingerprint: fingerprint };
     const definitions = new DefinitionsDirectory(fingerprint, silentNodeLog);
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     onTestFinished(() => void vi.useRealTimers());
-    expect(await definitions.apply(directory, apps)).toMatchObject({
+    expect(await definitions.apply(directory, node)).toMatchObject({
       refused: [expect.stringContaining('no room left')],
     });
     write.mockRestore();
@@ -45,8 +44,8 @@ it('a file that a signed app replaces while the directory is applied is no probl
   vi.spyOn(store, 'appendAudit').mockImplementationOnce(() =>
     renameSync(join(directory, 'web.yaml'), join(directory, 'web.yaml.replaced')),
   );
-  const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
-  expect(await new DefinitionsDirectory(fingerprint, silentNodeLog).apply(directory, apps)).toEqual({
+  const node = { system, store, clock, ownFingerprint: fingerprint };
+  expect(await new DefinitionsDirectory(fingerprint, silentNodeLog).apply(directory, node)).toEqual({
     applied: ['shop'],
     refused: [],
   });
@@ -57,13 +56,13 @@ it('a helper that does not answer at the start is asked again', async () => {
   const grove = new TestGrove();
   onTestFinished(() => grove.close());
   const { system, store, clock, fingerprint } = grove.node(1);
-  const apps = createAppsControl({ system, store, clock, ownFingerprint: fingerprint });
+  const node = { system, store, clock, ownFingerprint: fingerprint };
   const answers = ['the helper ended before it answered'];
   const installed = async () => answers.shift() ?? { apps: [], problems: [] };
   const definitions = new DefinitionsDirectory(fingerprint, silentNodeLog, installed);
   vi.useFakeTimers({ toFake: ['setTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  expect((await definitions.apply(null, apps)).refused).toHaveLength(1);
+  expect((await definitions.apply(null, node)).refused).toHaveLength(1);
   await vi.advanceTimersByTimeAsync(30_000);
   expect(definitions.problems()).toEqual([]);
 });

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { soon } from './healing/site.ts';
 import {
@@ -92,7 +93,7 @@ it('each member of a group is asked, and one that is off fails the command after
   );
   expect((await picton.attempt('diagnose', '--on', 'south')).stderr).toContain('run this on office');
   await nelson.close();
-  await soon(() => expect(leader.control.rollout().members.map(({ state }) => state)).toContain('off'));
+  await soon(() => expect(rolloutOf(leader.served).members.map(({ state }) => state)).toContain('off'));
   const { exitCode, stdout } = await leader.attempt('--json', 'diagnose', '--on', 'south');
   expect([exitCode, JSON.parse(stdout).members]).toMatchObject([
     1,

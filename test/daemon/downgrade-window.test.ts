@@ -2,8 +2,8 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { downgradeWindowProblem } from '../../src/daemon/downgrade-window.ts';
-import type { ControlSources } from '../../src/operator/node-view.ts';
+import type { ControlSources } from '../../src/daemon/control/control-sources.ts';
+import { downgradeWindowProblem } from '../../src/operator/downgrade-window.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 // i[verify daemon.downgrade-window]

@@ -16,7 +16,7 @@ it('events --follow misses no event of a restart, although it had printed none',
     remove();
   });
   await run('grove', 'init', '--label', 'office');
-  const subscribe = vi.spyOn(node.control, 'subscribe');
+  const subscribe = vi.spyOn(node.system.events, 'subscribe');
   let printed = '';
   const reader = ctl(['--data-dir', dataDir, '--json', 'events', '--follow'], {
     signal: interrupt.signal,

@@ -1,6 +1,7 @@
 /** A whole node that asks at an address where a key answers that it does not know, and one that is asked. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../src/daemon/node.ts';
+import { signedPayloadOf } from '../../src/operator/grove-view.ts';
 import type { Introduction } from '../../src/ports/index.ts';
 import { lineBytesMax, utf8Bytes } from '../../src/protocol/index.ts';
 import { createEndpoint, createEphemeralIdentity, createGroveLinks } from '../../src/transport/index.ts';
@@ -43,7 +44,7 @@ describe.each([true, false])('with quic %s', (quic) => {
     await joiner.close();
     const lineAfter = async (...words: readonly string[]) => {
       await office.json(...words);
-      const signed = office.control.payload();
+      const signed = signedPayloadOf(office.served);
       return JSON.stringify({ type: 'version', ...(signed.ok && signed.value) });
     };
     const withoutHub = await lineAfter('set', 'greeting', 'hello');

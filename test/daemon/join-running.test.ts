@@ -4,8 +4,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { preparingJoins } from '../../src/daemon/control/prepare-joins.ts';
 import { DefaultListening } from '../../src/daemon/default-listening.ts';
 import type { AskingNode } from '../../src/daemon/enrol-node.ts';
+import type { NodeControl } from '../../src/daemon/library/checked-control.ts';
 import { startNode } from '../../src/daemon/node.ts';
-import { type NodeControl, refuse } from '../../src/operator/index.ts';
+import { refuse } from '../../src/operator/index.ts';
 import {
   assert,
   decodeEnrolmentToken,
@@ -85,7 +86,7 @@ describe('a node without the setting listen', () => {
       onTestFinished(node.close);
       // The joins dial nobody, and need no token.
       const answers: boolean[] = [];
-      const control = preparingJoins(
+      const execute = preparingJoins(
         {
           ...node.control,
           execute: async () =>
@@ -95,7 +96,7 @@ describe('a node without the setting listen', () => {
       );
       function join(succeeds: boolean): ReturnType<NodeControl['execute']> {
         answers.push(succeeds);
-        return control.execute(
+        return execute(
           { type: 'join', invite: inviteAt('192.0.2.7:7891') },
           { kind: 'node', id: node.fingerprint, display: 'test' },
         );

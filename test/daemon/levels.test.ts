@@ -2,6 +2,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { listApps, listMappings, showApp } from '../../src/deploy/apps/methods/app-views.ts';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { versionOf } from '../../src/operator/grove-view.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { isLongRun } from '../long-run.ts';
 import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
@@ -28,18 +31,18 @@ async function installApp(node: OperatedNode): Promise<void> {
 const fileOf = ({ dataDir }: OperatedNode) => join(dataDir, 'site.conf');
 const textOf = (node: OperatedNode) => (existsSync(fileOf(node)) ? readFileSync(fileOf(node), 'utf8') : null);
 
-function runsOf({ control }: OperatedNode): number {
-  const app = control.apps.show('site');
+function runsOf({ served }: OperatedNode): number {
+  const app = showApp(served, 'site');
   return app.ok ? app.value.operations.length : 0;
 }
 
-function seqOf({ control }: OperatedNode): number {
-  const held = control.version();
+function seqOf({ served }: OperatedNode): number {
+  const held = versionOf(served);
   return held.ok ? held.value.seq : 0;
 }
 
 function isSettled(node: OperatedNode, leader: OperatedNode): boolean {
-  const mappings = node.control.apps.mappings();
+  const mappings = listMappings(node.served);
   return (
     seqOf(node) === seqOf(leader) && mappings.ok && mappings.value.every(({ state }) => state === 'in-sync')
   );
@@ -61,8 +64,8 @@ function setKey(leader: OperatedNode, value: string, ...options: readonly string
 }
 
 /** The leader knows the key of a member from its first report on. */
-async function allReported({ control }: OperatedNode): Promise<void> {
-  await expect.poll(() => control.rollout().members.every(({ heard_at }) => heard_at !== null)).toBe(true);
+async function allReported({ served }: OperatedNode): Promise<void> {
+  await expect.poll(() => rolloutOf(served).members.every(({ heard_at }) => heard_at !== null)).toBe(true);
 }
 
 async function exposed(node: OperatedNode): Promise<readonly string[]> {
@@ -203,7 +206,7 @@ it('the founder of a grove has its apps follow the version that it goes on from'
   const { seq } = await leader.json('grove', 'param', 'set', 'ntp-server', 'trusted');
   await leader.run('grove', 'param', 'set', 'ntp-server', 'of-a-thief');
   await expect.poll(() => textOf(next)).toBe('of-a-thief own');
-  await expect.poll(() => isSettled(next, leader) && next.control.apps.list()[0]?.state).toBe('idle');
+  await expect.poll(() => isSettled(next, leader) && listApps(next.served)[0]?.state).toBe('idle');
   await next.run('grove', 'found-again', '--accept=leader-heard', '--from', String(seq));
   await expect.poll(() => textOf(next)).toBe('trusted own');
 });

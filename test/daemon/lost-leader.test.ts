@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { relayStateOf } from '../../actors/index.ts';
 import { recoveryKeyPlaceNote } from '../../actors/payloads/leader-notes.ts';
 import { revocationVoicesNote } from '../../actors/payloads/stored-grove.ts';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { openStore } from '../../src/store/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
@@ -54,7 +55,7 @@ describe('a recovery key that `standby add` made', () => {
     const { office, stick } = await groveWithStandby();
     const late = await operatedNode();
     await late.run('join', (await office.json('invite', late.fingerprint, 'late')).invite);
-    await expect.poll(() => office.control.rollout().is_through).toBe(true);
+    await expect.poll(() => rolloutOf(office.served).is_through).toBe(true);
     await office.run('hand-over', 'late');
     await expect.poll(() => codesOf(late)).toContain(problem);
     await office.run('recovery-key', 'create', stick);
@@ -265,7 +266,7 @@ it('a node accepts no change and no new machine while its upgrade may go back, a
   const { id, token } = await office.json('token', 'create');
   const [hold, stick] = [join(office.dataDir, 'may-go-back'), join(temporaryDirectory(), 'stick')];
   writeFileSync(hold, '2031-05-07T12:10:00Z\n');
-  const audit = office.control.audit(10);
+  const audit = office.served.store.audit(10);
   const refused = { exitCode: 1, stderr: expect.stringContaining('2031-05-07T12:10:00Z') };
   for (const words of [
     'revoke site',
@@ -277,7 +278,7 @@ it('a node accepts no change and no new machine while its upgrade may go back, a
     expect(await office.attempt(...words.split(' ')), words).toMatchObject(refused);
   const machine = await operatedNode();
   expect(await machine.attempt('join', token)).toMatchObject(refused);
-  expect(office.control.audit(10)).toEqual(audit);
+  expect(office.served.store.audit(10)).toEqual(audit);
   expect(codesOf(office)).toContain('may-go-back');
   await office.run('set', 'door', 'shut', '--dry-run');
   rmSync(hold);

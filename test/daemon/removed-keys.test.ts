@@ -1,6 +1,7 @@
 /** The ways by which a revoked machine could come back, on real nodes: its token, its label, and its key as a former leader. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import {
   codesOf,
   expectToFollow,
@@ -55,7 +56,7 @@ it('a revoked leader that takes the grove back is a problem on every node that h
   for (const node of [next, again]) {
     expect(codesOf(node)).toContain('removed-key-leads');
     expect((await node.attempt('status')).stdout).not.toContain('Up to date');
-    expect(node.control.rollout().members.find(({ is_self }) => is_self)?.state).toBe('failing');
+    expect(rolloutOf(node.served).members.find(({ is_self }) => is_self)?.state).toBe('failing');
   }
 
   await next.run('grove', 'take-over', '--accept=leader-heard', '--recovery-key', key, '--from', String(seq));

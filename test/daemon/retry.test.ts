@@ -2,6 +2,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { listApps } from '../../src/deploy/apps/methods/app-views.ts';
+import { readFleet } from '../../src/deploy/apps/methods/read-fleet.ts';
 import { temporaryDirectory } from '../cli/ctl.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode, payloadOf } from './secret-nodes.ts';
 
@@ -78,7 +80,7 @@ it('a retry reads a refused definition again, and leaves the edit of an applied 
   write('clock', 'half_edited');
   write('web', 'on_change');
   await node.run('retry');
-  await expect.poll(() => node.control.apps.list().length).toBe(2);
+  await expect.poll(() => listApps(node.served).length).toBe(2);
   await expect.poll(() => codesOf(node)).not.toContain('definition-refused');
 });
 
@@ -94,7 +96,7 @@ it('the leader learns where a refused definition is wrong, and its text only wit
   const node = await operatedNode({ appsDir });
   await node.run('init', '--label', 'office');
   const reasonOf = async (app: string) =>
-    JSON.stringify(await node.control.fleet?.apps({ app, members_limit: 1, members_offset: 0 }, false));
+    JSON.stringify(await readFleet(node.served, { app, members_limit: 1, members_offset: 0 }, false));
   await expect.poll(() => reasonOf('telling')).toContain('Takahe');
   const reasons = `${await reasonOf('syntax')}${await reasonOf('shell')}`;
   expect(reasons).toMatch(/line 5:.*line 2: on_change/);

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Three = [OperatedNode, OperatedNode, OperatedNode];
@@ -21,7 +22,7 @@ async function exposed(node: OperatedNode): Promise<readonly string[]> {
 async function groveWithLevelSecrets(): Promise<{ readonly nodes: Three; readonly seq: number }> {
   const nodes = (await groveOf('clinic-1', 'clinic-2')) as Three;
   const [leader, standby] = nodes;
-  const hasAllKeys = () => leader.control.rollout().members.every(({ heard_at }) => heard_at !== null);
+  const hasAllKeys = () => rolloutOf(leader.served).members.every(({ heard_at }) => heard_at !== null);
   await expect.poll(hasAllKeys).toBe(true);
   await leader.run('grove', 'group', 'add', 'north', 'clinic-2');
   await setSecret(leader, 'group-key', 'one', '--on', 'north');
@@ -71,7 +72,7 @@ it('after a recovery the advice covers a secret that the stolen leader had unset
 // g[verify secret.next-leader]
 it('standby add and hand-over print the advice that a member which joined after a removal lacks', async () => {
   const [leader] = (await groveOf('clinic-1')) as Three;
-  await expect.poll(() => leader.control.rollout().members.every(({ heard_at }) => heard_at)).toBe(true);
+  await expect.poll(() => rolloutOf(leader.served).members.every(({ heard_at }) => heard_at)).toBe(true);
   await setSecret(leader, 'db-token', 'one');
   expect(await leader.run('grove', 'standby', 'add', 'clinic-1')).not.toContain('advice');
   await leader.run('grove', 'revoke', 'clinic-1');

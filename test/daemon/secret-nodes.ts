@@ -1,6 +1,8 @@
 /** Real nodes in this process, operated through the command line, for the tests about secrets and levels. */
 import { expect, onTestFinished, vi } from 'vitest';
 import { type NodeOptions, startNode } from '../../src/daemon/node.ts';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { versionOf } from '../../src/operator/grove-view.ts';
 import { type Payload, secretsByKey } from '../../src/protocol/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { withDatabase } from '../support/migrated-database.ts';
@@ -44,7 +46,7 @@ export async function groveOf(...labels: readonly string[]): Promise<OperatedNod
     nodes.push(member);
   }
   const unsettled = () =>
-    leader.control.rollout().members.filter(({ is_self, apps }) => !is_self && apps?.waiting !== 0);
+    rolloutOf(leader.served).members.filter(({ is_self, apps }) => !is_self && apps?.waiting !== 0);
   await vi.waitFor(() => expect(unsettled()).toEqual([]), 30_000);
   return nodes;
 }
@@ -58,8 +60,8 @@ export async function restarted(
   return operatedNode({ ...options, dataDir, listen: listening });
 }
 
-export function payloadOf({ control }: OperatedNode): Payload {
-  const held = control.version();
+export function payloadOf({ served }: OperatedNode): Payload {
+  const held = versionOf(served);
   if (!held.ok) throw new Error(held.reason.message);
   return held.value;
 }
@@ -82,5 +84,5 @@ export function openedBy(reader: OperatedNode, holder = reader): readonly string
   const payload = payloadOf(holder);
   return [...secretsByKey(payload).values()]
     .flat()
-    .flatMap((secret) => reader.control.openSecret(payload, secret) ?? []);
+    .flatMap((secret) => reader.served.system.openSecret(payload, secret) ?? []);
 }

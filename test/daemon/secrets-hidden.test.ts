@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { renderTemplate } from '../../src/deploy/apps/index.ts';
+import { listApps } from '../../src/deploy/apps/methods/app-views.ts';
 import { helperNames } from '../../src/protocol/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
@@ -55,7 +56,7 @@ it('no answer, event, log line or stored byte has a password in any form that a 
       await ask('grove', 'param', 'set', app, '--kind', 'password', value);
       const printed = async () => (await node.run('apps', 'logs', app)).split('key0=').length - 1;
       await expect.poll(printed, { interval: 10 }).toBe(runs);
-      await expect.poll(() => node.control.apps.list().every(({ state }) => state === 'idle')).toBe(true);
+      await expect.poll(() => listApps(node.served).every(({ state }) => state === 'idle')).toBe(true);
     };
 
     await ask('apps', 'apply', define(`${isCrlf ? '{{%crlf}}' : ''}${lines}`));
@@ -92,7 +93,7 @@ it('hides a password that was replaced or dropped, when a command prints its own
   const printedLines = async (count: number) => {
     const printed = async () => (await node.run('apps', 'logs', 'shop')).split('key=').length - 1;
     await expect.poll(printed, { interval: 10 }).toBe(count);
-    await expect.poll(() => node.control.apps.list()[0]?.state).toBe('idle');
+    await expect.poll(() => listApps(node.served)[0]?.state).toBe('idle');
   };
 
   await apply('key={{word | json}}\n', [{ name: 'word', kind: 'password', required: true }]);
@@ -126,7 +127,7 @@ it('the copy of a file hides a password that was set after the backup, or that s
   const set = async (word: string) => {
     await first.run('apps', 'param', 'set', 'shop', 'word', word);
     await written(word);
-    await expect.poll(() => first.control.apps.list()[0]?.state).toBe('idle');
+    await expect.poll(() => listApps(first.served)[0]?.state).toBe('idle');
   };
   await first.run('apps', 'apply', file);
   await set('Kereru');
@@ -139,7 +140,7 @@ it('the copy of a file hides a password that was set after the backup, or that s
   expect(await ctl(['--data-dir', dataDir, 'restore', backup])).toMatchObject({ exitCode: 0 });
   const node = await operatedNode({ dataDir });
   await written('Totara');
-  await expect.poll(() => node.control.apps.list()[0]?.state).toBe('idle');
+  await expect.poll(() => listApps(node.served)[0]?.state).toBe('idle');
   writeFileSync(target, 'A=2\nkey=Kereru\n');
   await node.run('apps', 'run', 'shop');
   await written('Totara');
@@ -162,7 +163,7 @@ it.each([
     return file;
   };
   const params = [{ name: 'word', kind: 'password', required: true }];
-  const isIdle = () => node.control.apps.list().every(({ state }) => state === 'idle');
+  const isIdle = () => listApps(node.served).every(({ state }) => state === 'idle');
   const render = [{ target, template: 'key={{word | env}}\n' }];
   await node.run('apps', 'apply', define({ app: 'shop', params, render }));
   await node.run('apps', 'param', 'set', 'shop', 'word', 'Kereru$"Totara');

@@ -21,8 +21,8 @@ it('a command that is interrupted before it connects sends no change', async () 
 it('a change that is withdrawn while the leader prepares it is not published', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   const interrupt = new AbortController();
-  const execute = vi.spyOn(leader.control, 'execute');
-  vi.spyOn(leader.control, 'prepare').mockImplementation(async () => {
+  const execute = vi.spyOn(leader.served, 'execute');
+  vi.spyOn(leader.system, 'prepare').mockImplementation(async () => {
     interrupt.abort();
     await expect.poll(() => execute.mock.lastCall?.[0].type).toBe('withdraw');
   });

@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { releasesOf } from '../../src/deploy/releases/methods/releases.ts';
 import { historyVersionsMax } from '../../src/protocol/limits.ts';
 import { SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
@@ -68,7 +69,7 @@ it('names a release by its commit, and marks uncommitted changes of its own file
     });
   const message = async (...more: string[]) => {
     await deploy('--accept=stale-checkout', ...more);
-    return (await node.control.releases?.('shop'))?.[0]?.message;
+    return (await releasesOf(node.served, 'shop'))?.[0]?.message;
   };
   git('init');
   expect(await message()).toBeUndefined();
@@ -138,7 +139,7 @@ it('warns a stale clone whose release the history no longer has', async () => {
   }
   write('shop.yaml.signed', signed);
   for (let count = 0; count <= historyVersionsMax; count += 1) await node.own.set('motd', String(count));
-  expect(await node.control.releases?.('shop')).not.toContainEqual(
+  expect(await releasesOf(node.served, 'shop')).not.toContainEqual(
     expect.objectContaining({ message: 'first' }),
   );
   write('conf', 'three');
@@ -179,7 +180,7 @@ it('stops if a colleague changes the release meanwhile, and takes its signature 
   expect((await atTerminal('sites', { stdin, onStderr })).stderr).toMatch(
     /now replaces release 4 "first".*stale-checkout/s,
   );
-  expect((await node.control.releases?.('shop'))?.find(({ places }) => places.length > 0)?.message).toBe(
+  expect((await releasesOf(node.served, 'shop'))?.find(({ places }) => places.length > 0)?.message).toBe(
     'first',
   );
   expect(readFileSync(at('shop.yaml.signed'), 'utf8')).toBe(signed);
@@ -230,7 +231,7 @@ it('stops at a new directory of ./ that git does not track, also at the first de
 });
 
 it('compares with the release that a member inherits, without fetching the whole version', async () => {
-  const payload = vi.spyOn(node.control, 'payload');
+  const payload = vi.spyOn(node.methods['/grove/payload'], 'run');
   await fallBehind();
   write('conf', 'three');
   expect((await deployOn('site', '--dry-run')).warnings).toEqual([expect.stringContaining('"second"')]);

@@ -1,5 +1,6 @@
 /** The pace of the pages' queries, on a clock that the test moves. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { methods } from '../../src/daemon/methods/index.ts';
 import type { FeedFrame } from '../../src/inspector/contract.ts';
 import { PageQueries } from '../../src/inspector/queries/page-queries.ts';
 import { Rounds, type RoundsOptions } from '../../src/inspector/queries/rounds.ts';
@@ -20,7 +21,11 @@ function createNode(costMs: number) {
     await new Promise((resolve) => setTimeout(resolve, costMs));
     return { ok: true, value: {} };
   };
-  const node = { control: { subscribe }, answer } as unknown as RoundsOptions['node'];
+  const node = {
+    served: { system: { events: { subscribe } } },
+    methods,
+    answer,
+  } as unknown as RoundsOptions['node'];
   // Other code in this process may set timers too, so those of the rounds are counted apart.
   const timers = new Set<NodeJS.Timeout>();
   const clock = {

@@ -1,6 +1,7 @@
 /** The operator methods for apps and mappings: their answers and refusals. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema, definitionToJson } from '../../src/deploy/apps/index.ts';
+import { listApps, showApp } from '../../src/deploy/apps/methods/app-views.ts';
 import type { ClosableOperatorClient } from '../../src/operator/index.ts';
 import { type OperatorNode, startNode } from './fixture.ts';
 
@@ -65,7 +66,7 @@ describe('a method of apps', () => {
       ok: false,
       reason: { code: 'invalid_request', details: { field } },
     });
-    expect(node.control.apps.list()).toEqual([]);
+    expect(listApps(node.served)).toEqual([]);
   });
 });
 
@@ -78,7 +79,7 @@ describe('an app that is described by a text', () => {
       ok: true,
       value: { app: 'web', generation: 1 },
     });
-    expect(node.control.apps.show('web')).toMatchObject({ value: { definition } });
+    expect(showApp(node.served, 'web')).toMatchObject({ value: { definition } });
     const wrong = await client.request('/apps/create-from', { text: `${text}on_chnage: [x]\nsignal: 7\n` });
     expect(wrong).toMatchObject({
       ok: false,
@@ -97,7 +98,7 @@ describe('an app that is described by a text', () => {
         },
       },
     });
-    expect(node.control.apps.list()).toHaveLength(1);
+    expect(listApps(node.served)).toHaveLength(1);
   });
 });
 
@@ -114,7 +115,7 @@ describe('what is shown of an app', () => {
     if (!shown.ok) throw new Error('it is shown');
     await client.request('/apps/remove', { app: 'web' });
     expect(await client.request('/apps/create', shown.value as never)).toMatchObject({ ok: true });
-    expect(node.control.apps.show('web')).toMatchObject({ value: { definition } });
+    expect(showApp(node.served, 'web')).toMatchObject({ value: { definition } });
     expect(shown.value).toMatchObject({
       ...definitionToJson(definition),
       params: expect.anything(),

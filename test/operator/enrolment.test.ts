@@ -91,7 +91,7 @@ describe('a token', () => {
         members: [{ fingerprint: machine.fingerprint, label: 'reception', host: 'reception' }],
       },
     ]);
-    const { actor } = node.control.audit(1)[0] ?? {};
+    const { actor } = node.served.store.audit(1)[0] ?? {};
     expect(actor).toMatchObject({ kind: 'token', id });
   });
 
@@ -161,7 +161,7 @@ describe('a token', () => {
       reason: { code: 'not_found' },
     });
     expect(
-      node.control
+      node.served.store
         .audit(50)
         .toReversed()
         .map(({ method }) => method),
@@ -308,10 +308,10 @@ describe('machines that ask', () => {
   // g[verify enrolment.once]
   it('that could not be made members do not count as uses of the token', async () => {
     const { decoded } = await createToken({ uses: 1 });
-    const { execute } = node.control;
-    node.control.execute = async () => ({ ok: false, reason: { code: 'internal', message: 'disk full' } });
+    const { execute } = node.served;
+    node.served.execute = async () => ({ ok: false, reason: { code: 'internal', message: 'disk full' } });
     expect(await ask(decoded)).toMatchObject({ ok: false, reason: { kind: 'later', message: 'disk full' } });
-    node.control.execute = execute;
+    node.served.execute = execute;
     expect((await ask(decoded)).ok).toBe(true);
   });
 });

@@ -7,9 +7,13 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import { createNodeControl } from '../../src/daemon/control/node-control.ts';
+import { servedNodeOf } from '../../src/daemon/control/node-control.ts';
+import type { NodeControl } from '../../src/daemon/library/checked-control.ts';
+import { controlOf } from '../../src/daemon/library/checked-control.ts';
+import { methods } from '../../src/daemon/methods/index.ts';
+import type { DeployNode } from '../../src/deploy/method.ts';
 import type { BlockStore } from '../../src/deploy/ports.ts';
-import type { NodeControl, PeerStatus } from '../../src/operator/index.ts';
+import type { PeerStatus } from '../../src/operator/index.ts';
 import {
   type AuthorisedKeys,
   type ClosableOperatorClient,
@@ -22,6 +26,7 @@ import {
   serveOperators,
   type Timers,
 } from '../../src/operator/index.ts';
+import type { Method } from '../../src/operator/method.ts';
 import type { Json, RequestActor } from '../../src/protocol/types.ts';
 import { createEndpoint, createNodeSigner, type Identity, loadIdentity } from '../../src/transport/index.ts';
 import type { Connection, Endpoint } from '../../src/transport/types.ts';
@@ -34,6 +39,9 @@ export interface OperatorNode {
   readonly identity: Identity;
   readonly address: string;
   readonly control: NodeControl;
+  readonly served: DeployNode;
+  /** This node's own copy of the table, in which a test may replace a handler. */
+  readonly methods: typeof methods;
   readonly grove: TestGrove;
   /** The actors, store and simulated commands of this node. */
   readonly own: TestNode;
@@ -94,13 +102,15 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
     report: (problem) => reports.push(problem),
     settleMs: 5,
   });
-  const subscriptions = new Set<unknown>();
-  const control = controlOf(own, options, subscriptions);
+  const subscriptions = countSubscriptions(own);
+  const served = timedNodeOf(own, options);
+  const table = timedMethods(grove);
   const server = serveOperators({
     debug: async (seconds) => ({ seconds }),
     reload: async () => reloaded,
     endpoint,
-    control,
+    node: served,
+    methods: table,
     keys,
     version: '0.13.0',
     hostname: 'clinic-1',
@@ -108,8 +118,6 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
     surroundings: () => ({ carriers: { quic: null, tcp: null }, leader_clock_ahead_secs: null }),
     dialableAddresses: () => endpoint.listening,
     enrolments: own.store.enrolments,
-    wasRevoked: (fingerprint) =>
-      own.store.formerMembers().some((former) => former.fingerprint === fingerprint),
     now: () => options.now?.() ?? 0,
     reportFault: (method, error) => faults.push({ method, error }),
     ...(options.elapsedMs === undefined ? {} : { elapsedMs: options.elapsedMs }),
@@ -122,7 +130,9 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
     endpoint,
     identity,
     address,
-    control,
+    control: controlOf(served),
+    served,
+    methods: table,
     keys,
     grove,
     own,
@@ -160,49 +170,64 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
   };
 }
 
-/** The daemon's control of a node. Calls that wait for actors let the time pass. */
-export function controlOf(
-  node: TestNode,
-  { loopbackOnly = false }: NodeOptions,
-  subscriptions: Set<unknown>,
-): NodeControl {
+/** The node as the daemon serves it. Calls that wait for actors or for the clock let the time pass. */
+export function timedNodeOf(node: TestNode, { loopbackOnly = false }: NodeOptions = {}): DeployNode {
   const { grove, system, store, clock, startedMs, fingerprint: ownFingerprint } = node;
-  const control = createNodeControl({ system, store, clock, startedMs, ownFingerprint, loopbackOnly });
-  const { apps, changes } = control;
-  const timed =
-    <Given extends unknown[], Result>(call: (...given: Given) => Promise<Result>) =>
-    (...given: Given) =>
-      until(grove, call(...given));
+  const served = servedNodeOf({ system, store, clock, startedMs, ownFingerprint, loopbackOnly });
   return {
-    ...control,
-    execute: timed(control.execute),
-    isHeardSoon: timed(control.isHeardSoon),
-    hasOnlyDeadLinks: timed(control.hasOnlyDeadLinks),
-    stillAway: timed(control.stillAway),
-    ...(changes && { changes: { ...changes, retried: timed(changes.retried) } }),
-    ...(control.diagnose && { diagnose: timed(control.diagnose) }),
-    apps: { ...apps, ask: timed(apps.ask), diff: timed(apps.diff), preview: timed(apps.preview) },
-    subscribe: (since, deliver) => {
-      const subscription = control.subscribe(since, deliver);
-      subscriptions.add(subscription);
-      const close = () => {
-        subscriptions.delete(subscription);
-        subscription.close();
-      };
-      return { ...subscription, close };
+    ...served,
+    clock: {
+      now: () => clock.now(),
+      monotonicMs: () => clock.monotonicMs(),
+      setTimeout: (callback, delayMs) =>
+        until(grove, new Promise<void>((resolve) => clock.setTimeout(() => resolve(), delayMs))).then(
+          callback,
+        ),
+      clearTimeout: () => {},
     },
+    execute: (command, actor) => until(grove, served.execute(command, actor)),
+    hasOnlyDeadLinks: () => until(grove, served.hasOnlyDeadLinks()),
+    stillAway: (fingerprints) => until(grove, served.stillAway(fingerprints)),
   };
+}
+
+/** The methods that ask an app wait for its actors. */
+function timedMethods(grove: TestGrove): typeof methods {
+  const copies = Object.entries<Method<DeployNode>>(methods).map(([name, method]) => {
+    const timed: Method<DeployNode>['run'] = (call, params) =>
+      until(grove, Promise.resolve(method.run(call, params)));
+    return [
+      name,
+      { ...method, ...(/^\/apps\/|^\/grove\/(map|unmap|diagnose)\b/.test(name) && { run: timed }) },
+    ];
+  });
+  return Object.fromEntries(copies);
+}
+
+function countSubscriptions({ system: { events } }: TestNode): ReadonlySet<unknown> {
+  const subscriptions = new Set<unknown>();
+  const subscribe = events.subscribe.bind(events);
+  events.subscribe = (since, deliver) => {
+    const subscription = subscribe(since, deliver);
+    subscriptions.add(subscription);
+    const close = () => {
+      subscriptions.delete(subscription);
+      subscription.close();
+    };
+    return { ...subscription, close };
+  };
+  return subscriptions;
 }
 
 /** Overwrites fields of the node's peers, for what no node of this release in memory would say or be. */
 export function describePeers(
-  { control }: OperatorNode,
+  { served }: OperatorNode,
   fields: (index: number) => Partial<PeerStatus>,
 ): void {
-  const peers = control.peers();
+  const peers = served.peers();
   if (!peers.ok) throw new Error(peers.reason.message);
   const value = peers.value.map((peer, index) => ({ ...peer, ...fields(index) }));
-  vi.spyOn(control, 'peers').mockReturnValue({ ok: true, value });
+  vi.spyOn(served, 'peers').mockReturnValue({ ok: true, value });
 }
 
 /** Sends raw bytes on a new stream and resolves with the answer. With `end` false the request stays unfinished. */

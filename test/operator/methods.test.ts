@@ -129,7 +129,7 @@ describe('/grove', () => {
   it('hands the options of a change over', async () => {
     await done('/grove/init', { label: 'clinic-1' });
     const change = { name: 'greeting', kind: 'text', value: 'kia ora', expect_seq: 1, accept: ['holding'] };
-    const execute = vi.spyOn(node.control, 'execute');
+    const execute = vi.spyOn(node.served, 'execute');
     await done('/grove/params/set', change);
     expect(execute.mock.lastCall?.[0]).toMatchObject({ accept: ['holding'] });
     expect(await refused('/grove/params/set', change)).toMatchObject({

@@ -142,8 +142,8 @@ describe('a request', () => {
     const gate = new Promise<void>((resolve) => {
       open = resolve;
     });
-    const { execute } = server.control;
-    vi.spyOn(server.control, 'execute').mockImplementation((...asked) => gate.then(() => execute(...asked)));
+    const { execute } = server.served;
+    vi.spyOn(server.served, 'execute').mockImplementation((...asked) => gate.then(() => execute(...asked)));
     const [first, second] = [await server.connect(), await server.connect()];
     const waiting = Array.from({ length: 64 }, (_, index) =>
       (index % 2 === 0 ? first : second).request('/grove/init', { label: 'clinic-1' }),
@@ -178,7 +178,7 @@ describe('a request', () => {
   it('that makes the node fail is answered with internal and nothing of the fault', async () => {
     const server = await node();
     const error = new Error('SQLITE_CORRUPT at /secret/path');
-    vi.spyOn(server.control, 'execute').mockRejectedValue(error);
+    vi.spyOn(server.served, 'execute').mockRejectedValue(error);
     const client = await server.connect();
     const answer = await client.request('/grove/init', { label: 'clinic-1' });
     expect(answer).toEqual({
@@ -195,7 +195,7 @@ describe('a request', () => {
     server.keys.authorise({ fingerprint: ana.fingerprint, label: 'Ana, laptop' });
     const client = await server.connect(ana);
     await client.request('/grove/init', { label: 'clinic-1' });
-    expect(server.control.audit(50).map(({ actor }) => actor)).toEqual([
+    expect(server.served.store.audit(50).map(({ actor }) => actor)).toEqual([
       { kind: 'ctl', id: ana.fingerprint, display: 'Ana, laptop' },
     ]);
   });
@@ -227,7 +227,7 @@ describe('a request', () => {
       { actor: { ...stated, display: 'local' }, user: 'ana as root' },
       { actor: { ...stated, display: 'local' }, user: 'ana as root' },
     ]);
-    server.emit('grove.member-revoked', {}, server.control.audit(50).at(-1)?.actor);
+    server.emit('grove.member-revoked', {}, server.served.store.audit(50).at(-1)?.actor);
     const events: EventLine[] = [];
     const followed = await local.subscribe('', (event) => events.push(event), { follow: false });
     if (followed.ok) await followed.value.ended;
@@ -240,7 +240,7 @@ describe('a request', () => {
     const client = await server.connect();
     const actor = { kind: 'web', id: 'ana', display: 'Ana', session: 's1' };
     await client.request('/grove/init', { label: 'clinic-1' }, actor);
-    expect(server.control.audit(50).map((one) => one.actor)).toEqual([actor]);
+    expect(server.served.store.audit(50).map((one) => one.actor)).toEqual([actor]);
   });
 
   // i[verify request.actor-grove]
@@ -253,7 +253,7 @@ describe('a request', () => {
       ok: false,
       reason: { code: 'invalid_request', details: { field: 'actor.kind' } },
     });
-    expect(server.control.audit(50)).toEqual([]);
+    expect(server.served.store.audit(50)).toEqual([]);
   });
 });
 

@@ -2,10 +2,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { methodNames, methodRoles, type Role } from '../../src/operator/index.ts';
+import { methods } from '../../src/daemon/methods/index.ts';
+import type { Role } from '../../src/operator/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { type OperatorNode, rawConnection, sendRaw, startNode } from './fixture.ts';
+
+const methodNames = Object.keys(methods);
+const methodRoles = Object.fromEntries(Object.entries(methods).map(([name, { role }]) => [name, role]));
 
 const ci = createEphemeralIdentity();
 const inFile = createEphemeralIdentity();
@@ -79,7 +83,7 @@ describe('the roles of keys', () => {
     );
     await run('keys', 'authorise', 'ci', '--role', 'read');
     expect(
-      node.control
+      node.served.store
         .audit(50)
         .toReversed()
         .filter(({ method }) => method === '/keys/authorise')
@@ -115,6 +119,6 @@ describe('the roles of keys', () => {
       Buffer.from(JSON.stringify({ method: '/grove/params/set', actor, params: greeting })),
     );
     await close();
-    expect(node.control.audit(1)[0]?.actor).toEqual({ kind: 'ctl', id: ci.fingerprint, display: 'ci' });
+    expect(node.served.store.audit(1)[0]?.actor).toEqual({ kind: 'ctl', id: ci.fingerprint, display: 'ci' });
   });
 });

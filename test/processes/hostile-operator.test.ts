@@ -6,14 +6,14 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import * as z from 'zod';
-import type { Entry } from '../../src/operator/contract/entry.ts';
-import { entries } from '../../src/operator/contract/methods.ts';
+import { methods } from '../../src/daemon/methods/index.ts';
 import {
   operatorAlpn,
   operatorLimits,
   packageVersion,
   readLocalOperatorKey,
 } from '../../src/operator/index.ts';
+import type { Entry } from '../../src/operator/method.ts';
 import type { Json } from '../../src/protocol/index.ts';
 import type { Connection, Endpoint, Stream } from '../../src/transport/index.ts';
 import { longRun } from '../long-run.ts';
@@ -155,7 +155,7 @@ describe('a method', () => {
   // i[verify request.params]
   it('refuses every parameter of the wrong type, names it, and changes nothing', flood, async () => {
     const before = await statusOf(grove.leader);
-    for (const [method, entry] of entries) {
+    for (const [method, entry] of Object.entries(methods)) {
       const { fields, valid } = paramsOf(entry);
       for (const [name, field] of fields) {
         const kinds = kindsOf(z.toJSONSchema(field, { io: 'input', unrepresentable: 'any' }));
@@ -175,7 +175,7 @@ describe('a method', () => {
   });
 
   // i[verify request.params]
-  it.each([...entries])('refuses a parameter it does not have: %s', async (method, entry) => {
+  it.each(Object.entries(methods))('refuses a parameter it does not have: %s', async (method, entry) => {
     const params = { ...paramsOf(entry).valid, surprise: true };
     expect(await ask(method, params)).toMatchObject(refused('invalid_request'));
     expect(await ask(method, ['surprise'] as unknown as Params)).toMatchObject(refused('invalid_request'));

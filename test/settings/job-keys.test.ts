@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, openedBy, payloadOf } from '../daemon/secret-nodes.ts';
 
@@ -64,7 +65,7 @@ async function installShop(
   });
   await ctl(['--data-dir', dataDir, 'apps', 'apply', '-'], { stdin });
   await expect
-    .poll(() => leader.control.rollout().members.find((member) => member.fingerprint === fingerprint))
+    .poll(() => rolloutOf(leader.served).members.find((member) => member.fingerprint === fingerprint))
     .toMatchObject({ apps: { followed: 1 } });
   return () =>
     readFileSync(log, 'utf8')

@@ -5,6 +5,8 @@
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
+import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { signedPayloadOf } from '../../src/operator/grove-view.ts';
 import type { Json, SignedPayload } from '../../src/protocol/index.ts';
 import { type Identity, loadIdentity } from '../../src/transport/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
@@ -62,9 +64,9 @@ export class PreparedGrove {
   async #reported(name: string): Promise<void> {
     const { fingerprint } = this.named(name);
     const seen = () =>
-      this.named('leader')
-        .node.control.rollout()
-        .members.find((member) => member.fingerprint === fingerprint);
+      rolloutOf(this.named('leader').node.served).members.find(
+        (member) => member.fingerprint === fingerprint,
+      );
     await vi.waitFor(() => expect(seen()?.apps?.waiting).toBe(0), patience);
   }
 
@@ -83,7 +85,7 @@ export class PreparedGrove {
         return JSON.parse(stdout);
       },
       held: () => {
-        const signed = node.control.payload();
+        const signed = signedPayloadOf(node.served);
         if (!signed.ok) throw new Error(signed.reason.message);
         return signed.value as SignedPayload;
       },

@@ -21,7 +21,7 @@ export function checkCircles(tree: Tree): readonly Finding[] {
   return findings;
 }
 
-function localImports(path: string, text: string): readonly string[] {
+export function localImports(path: string, text: string): readonly string[] {
   const targets = importsOf(path, text)
     .filter(({ specifier }) => specifier.startsWith('.'))
     .map(({ specifier }) => posix.normalize(posix.join(posix.dirname(path), specifier)));

@@ -1,8 +1,8 @@
 /** `apps …`: lists the commands for the fleet's apps, and has those for this machine's. */
 
 import type { Command } from 'commander';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { knownStateFields } from '../../deploy/apps/rules/index.ts';
-import type { AnswerOf } from '../../operator/index.ts';
 import {
   fetchText,
   isName,

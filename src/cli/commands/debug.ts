@@ -3,8 +3,8 @@
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
+import type { MethodName } from '../../daemon/methods/index.ts';
 import { expandHome } from '../../files/index.ts';
-import type { MethodName } from '../../operator/index.ts';
 import { bundleEventsMax, bundleName, type EventLine, packBundle } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { CommandContext } from '../context.ts';

@@ -3,10 +3,10 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
+import type { AppApplied, AppPreviewed } from '../../deploy/apps/methods/results.ts';
 import { durationText, holdMsMax, parseDuration, shownStep } from '../../deploy/apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
-import type { AnswerOf } from '../../operator/index.ts';
-import type { AppApplied, AppPreviewed } from '../../operator/results.ts';
 import { ctlStep } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';

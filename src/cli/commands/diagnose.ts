@@ -1,6 +1,7 @@
 /** `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of a group. */
 import type { Command } from 'commander';
-import { type AnswerOf, OperatorError } from '../../operator/index.ts';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
+import { OperatorError } from '../../operator/index.ts';
 import { errorExcerpt, failedRunTitle, isError, withoutRepeats } from '../../protocol/index.ts';
 import { type Named, naturalOrder } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';

@@ -1,7 +1,7 @@
 /** `apps rollback`: the leader chooses an earlier release of an app and publishes it, and the command waits for the members. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { AnswerOf } from '../../operator/index.ts';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { paramOfApp } from '../../protocol/index.ts';
 import { releaseDigits, releaseName, releaseTitle } from '../../text/index.ts';
 import { levelText } from '../change-lines.ts';

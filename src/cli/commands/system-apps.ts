@@ -2,6 +2,7 @@
 
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
 import {
   type AppDefinition,
   type AppRender,
@@ -15,7 +16,6 @@ import {
 } from '../../deploy/apps/rules/index.ts';
 import type { Installation } from '../../deploy/helper/index.ts';
 import { fileReason, isCode, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
-import type { AnswerOf } from '../../operator/index.ts';
 import { sourceAdvice } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { CommandContext } from '../context.ts';

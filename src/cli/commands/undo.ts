@@ -1,7 +1,7 @@
 /** `undo`: one version taken back. `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
 
 import { type Command, InvalidArgumentError } from 'commander';
-import type { AnswerOf } from '../../operator/index.ts';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { appOfParam, ctlStep, isName } from '../../protocol/index.ts';
 import { showApplied } from '../apply/show-applied.ts';
 import { inTense, levelText, showConcerned } from '../change-lines.ts';

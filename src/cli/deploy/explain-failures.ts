@@ -1,5 +1,7 @@
 /** The last lines of a failed deploy, rollback or trial: what failed where, the program's own error, and the next step. */
-import { OperatorError, type SharedFailure } from '../../operator/index.ts';
+
+import type { SharedFailure } from '../../deploy/rollouts/methods/results.ts';
+import { OperatorError } from '../../operator/index.ts';
 import {
   errorExcerpt,
   meaningOf,

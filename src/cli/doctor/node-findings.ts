@@ -1,6 +1,6 @@
 /** What a running node says about itself, its network, its clock and the other members. */
 
-import type { AnswerOf } from '../../operator/index.ts';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { packageVersion } from '../../operator/index.ts';
 import { spanText } from '../../text/index.ts';
 import type { RolloutAnswer } from '../answer-types.ts';

@@ -6,9 +6,8 @@ import { foundingWork, joinInstead, membersBackNote, type SettledRequest } from 
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
 import { rolloutOf } from '../../deploy/rollouts/methods/rollout.ts';
-import { connectedPeers, currentPayload } from '../../operator/grove-view.ts';
-import type { GroveCommand, ResultOf } from '../../operator/index.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
+import type { GroveCommand, Joined } from '../../operator/index.ts';
+import { connectedPeers, currentPayload } from '../../operator/index.ts';
 import {
   type Accepting,
   accepts,
@@ -19,6 +18,7 @@ import {
   type Refused,
 } from '../../protocol/index.ts';
 import type { Change, RequestActor } from '../../protocol/types.ts';
+import type { ControlSources } from './control-sources.ts';
 
 export function joinGrove(
   parts: ControlSources,
@@ -49,7 +49,7 @@ async function changeGroves(parts: ControlSources, request: JoinRequest): Promis
     .filter(({ fp }) => removed.has(fp) && fp !== parts.ownFingerprint)
     .map(({ fp, label }) => ({ fingerprint: fp, label }));
   noteMembersBack(parts, members_back);
-  const back = { members_back } satisfies Partial<ResultOf<'/grove/join'>>;
+  const back = { members_back } satisfies Partial<Joined>;
   return members_back.length === 0 ? joined : { ok: true, value: { ...joined.value, ...back } };
 }
 
@@ -68,7 +68,7 @@ export async function foundAgain(
   const founded = await new Promise<SettledRequest>((resolve, reject) => {
     takeTurns(foundingWork(parts.system, parts.store, request, resolve)).catch(reject);
   });
-  if (founded.ok) noteMembersBack(parts, (founded.value as Partial<ResultOf<'/grove/join'>>).members_back);
+  if (founded.ok) noteMembersBack(parts, (founded.value as Partial<Joined>).members_back);
   return founded;
 }
 

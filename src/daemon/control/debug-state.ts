@@ -4,7 +4,8 @@
 import { release } from 'node:os';
 import type { DeploySystem } from '../../deploy/system.ts';
 import type { FeedHub } from '../../inspector/index.ts';
-import { packageVersion, type ResultOf } from '../../operator/index.ts';
+import type { DebugReport } from '../../operator/index.ts';
+import { packageVersion } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { systemClock } from '../system-ports.ts';
@@ -20,7 +21,7 @@ interface DebugParts {
 export async function debugState(
   { system, endpoint, configuration, hub }: DebugParts,
   seconds: number,
-): Promise<ResultOf<'/server/debug'>> {
+): Promise<DebugReport> {
   const { reportMachines } = await import('../../inspector/index.ts');
   const parts = { supervisor: system.supervisor, hub: hub(), clock: systemClock };
   const machines = await reportMachines(parts, seconds);

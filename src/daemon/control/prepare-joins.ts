@@ -1,5 +1,7 @@
 /** The steps before an operator's join: the node listens where it can reach the grove, and exchanges a token for an invite. */
-import { type GroveCommand, type NodeControl, type ResultOf, refuse } from '../../operator/index.ts';
+
+import type { Execute, ServedNode } from '../../operator/index.ts';
+import { type GroveCommand, refuse } from '../../operator/index.ts';
 import type { Invite } from '../../protocol/index.ts';
 import { errorText } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
@@ -14,7 +16,7 @@ interface JoiningNode extends AskingNode {
 }
 
 // i[impl grove.join-token]
-export function preparingJoins(control: NodeControl, node: JoiningNode): NodeControl {
+export function preparingJoins(control: Pick<ServedNode, 'status' | 'execute'>, node: JoiningNode): Execute {
   /** How to withdraw each join that is being prepared, by request id. */
   const withdrawals = new Map<string | undefined, () => void>();
   /** Joins that overlap share one move of the listening address, so the last of them settles it. */
@@ -53,7 +55,7 @@ export function preparingJoins(control: NodeControl, node: JoiningNode): NodeCon
     return status.is_member ? status.grove_id : null;
   }
 
-  async function join(command: Join, actor: RequestActor): ReturnType<NodeControl['execute']> {
+  async function join(command: Join, actor: RequestActor): ReturnType<Execute> {
     overlapping ??= { count: 0, succeeded: false, groveBefore: currentGrove() };
     const joins = overlapping;
     joins.count += 1;
@@ -74,14 +76,11 @@ export function preparingJoins(control: NodeControl, node: JoiningNode): NodeCon
     }
   }
 
-  return {
-    ...control,
-    execute: (command, actor) => {
-      if (command.type === 'join') return join(command, actor);
-      const withdraw = command.type === 'withdraw' ? withdrawals.get(command.requestId) : undefined;
-      if (withdraw === undefined) return control.execute(command, actor);
-      withdraw();
-      return Promise.resolve({ ok: true, value: { withdrawn: true } satisfies ResultOf<'/grove/withdraw'> });
-    },
+  return (command, actor) => {
+    if (command.type === 'join') return join(command, actor);
+    const withdraw = command.type === 'withdraw' ? withdrawals.get(command.requestId) : undefined;
+    if (withdraw === undefined) return control.execute(command, actor);
+    withdraw();
+    return Promise.resolve({ ok: true, value: { withdrawn: true } });
   };
 }

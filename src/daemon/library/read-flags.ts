@@ -5,7 +5,6 @@
  * would replace a live member. Not every `'false'` can be converted, because that is also a valid value of a param. So this file lists
  * the names of all flags, and converts only those. The list is typed by the commands, and the compiler asks for the row of a new flag.
  */
-import type { AppAsk } from '../../deploy/apps/rules/app-types.ts';
 import type { GroveCommand } from '../../operator/index.ts';
 
 /** The names of the fields of type boolean, at any depth. */
@@ -18,7 +17,7 @@ type FlagsIn<Part> = Part extends readonly (infer Item)[]
     : never;
 
 /** The value that switches each flag off. A flag of the type `true` has no `false`, and is left out instead. */
-const switchedOff: Record<FlagsIn<GroveCommand | Extract<AppAsk, { what: 'hold' }>>, false | undefined> = {
+const switchedOff: Record<FlagsIn<GroveCommand>, false | undefined> = {
   acceptRollback: false,
   add: false,
   althoughRemoved: false,
@@ -27,7 +26,6 @@ const switchedOff: Record<FlagsIn<GroveCommand | Extract<AppAsk, { what: 'hold' 
   isNumbered: false,
   keepsLeader: false,
   keepsReaders: false,
-  lastGood: false,
   promotes: false,
   repeats: false,
   replace: false,

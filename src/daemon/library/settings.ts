@@ -1,36 +1,19 @@
 /** The methods about params and groups as typed functions, for a program that runs a node inside itself. */
 
 import type * as z from 'zod';
+import type { DeployCaller, DeployNode } from '../../deploy/method.ts';
 import { revertSettings } from '../../deploy/releases/methods/revert.ts';
 import { applySettings, setParam, unsetParam } from '../../deploy/rollouts/methods/publish/apply.ts';
 import { addToGroup, removeFromGroup } from '../../deploy/rollouts/methods/publish/groups.ts';
 import { readTrial, takeStep } from '../../deploy/trials/methods/steps.ts';
-import type { Caller } from '../../operator/change.ts';
-import {
-  contract,
-  type MethodName,
-  type ParamsOf,
-  type RequestOf,
-  type ResultOf,
-} from '../../operator/contract/methods.ts';
-import { ownWords } from '../../operator/schema-words.ts';
-import { refuseShape } from '../../operator/schemas.ts';
-import type { NodeControl } from '../../operator/served-node.ts';
-import { readGroups, readOwnSecret, readParams, readValues } from '../../operator/settings/read.ts';
+import { parseParams, readGroups, readOwnSecret, readValues } from '../../operator/index.ts';
+import type { Entry } from '../../operator/method.ts';
 import { refuseField } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
-
-export type {
-  GroupRequest,
-  ParamsRequest,
-  ResumeRequest,
-  RevertRequest,
-  SetRequest,
-  SettingsRequest,
-  TrialStepRequest,
-  UnsetRequest,
-  ValuesRequest,
-} from '../../operator/params.ts';
+import type { MethodName, ParamsOf, RequestOf, ResultOf } from '../methods/index.ts';
+import { methods } from '../methods/index.ts';
+import { readParams } from '../methods/lists.ts';
+import { asAuthor } from './checked-control.ts';
 
 type Answer<Name extends MethodName> = Result<ResultOf<Name>, Refusal>;
 
@@ -86,64 +69,46 @@ export interface GroveSettings {
 }
 
 // i[impl settings.embedded]
-/** `asAuthor` surrounds each change. */
-export function settingsOf(
-  control: NodeControl,
-  asAuthor = <Value>(actor: RequestActor, run: (author: RequestActor) => Promise<Result<Value, Refusal>>) =>
-    run(actor),
-): GroveSettings {
-  function reading<Name extends MethodName>(
-    name: Name,
-    read: (control: NodeControl, request: ParamsOf<Name>) => Answer<Name>,
-  ) {
-    const parse = parserOf(name);
-    return (request: unknown = {}) => {
-      const parsed = parse(request);
-      return parsed.ok ? read(control, parsed.value) : parsed;
+export function settingsOf(node: DeployNode): GroveSettings {
+  const reading =
+    <Schema extends z.ZodType, Value>(
+      entry: Entry<Schema>,
+      read: (node: DeployNode, request: z.output<Schema>) => Result<Value, Refusal>,
+    ) =>
+    (request: unknown = {}) => {
+      const parsed = parseParams(entry, request, 'the request');
+      return parsed.ok ? read(node, parsed.value) : parsed;
     };
-  }
-
-  function changing<Name extends MethodName>(
-    name: Name,
-    run: (call: Caller, request: ParamsOf<Name>) => Promise<Answer<Name>>,
-  ) {
-    const parse = parserOf(name);
-    return async (request: unknown, actor: RequestActor) => {
-      const parsed = parse(request);
-      return parsed.ok ? asAuthor(actor, (author) => run({ control, actor: author }, parsed.value)) : parsed;
+  const changing =
+    <Schema extends z.ZodType, Value>(
+      entry: Entry<Schema>,
+      run: (call: DeployCaller, request: z.output<Schema>) => Promise<Result<Value, Refusal>>,
+    ) =>
+    async (request: unknown, actor: RequestActor) => {
+      const parsed = parseParams(entry, request, 'the request');
+      return parsed.ok ? asAuthor(actor, (author) => run({ node, actor: author }, parsed.value)) : parsed;
     };
-  }
 
   return {
-    groups: () => readGroups(control),
-    params: reading('/grove/params', readParams),
+    groups: () => readGroups(node),
+    params: reading(methods['/grove/params'], readParams),
     secret: (name) =>
-      typeof name === 'string' ? readOwnSecret(control, name) : refuseField('name', 'must be text'),
-    values: reading('/grove/values', readValues),
-    set: changing('/grove/params/set', setParam),
-    unset: changing('/grove/params/unset', unsetParam),
-    apply: changing('/grove/params/apply', applySettings),
-    addToGroup: changing('/grove/groups/add', addToGroup),
-    removeFromGroup: changing('/grove/groups/remove', removeFromGroup),
-    revert: changing('/grove/revert', revertSettings),
-    trial: () => readTrial({ control }),
-    promoteTrial: changing('/grove/trial/promote', (call, request) => takeStep(call, 'promote', request)),
-    abortTrial: changing('/grove/trial/abort', (call, request) => takeStep(call, 'abort', request)),
-    widenTrial: changing('/grove/trial/widen', (call, request) => takeStep(call, 'widen', request)),
-    resumeTrial: changing('/grove/trial/resume', (call, request) => takeStep(call, 'resume', request)),
-  };
-}
-
-/** The schema is built at the first request, because schemas take memory. */
-function parserOf<Name extends MethodName>(
-  name: Name,
-): (request: unknown) => Result<ParamsOf<Name>, Refusal> {
-  let built: z.ZodType | null = null;
-  return (request) => {
-    built ??= contract[name].params();
-    const parsed = built.safeParse(request, { error: ownWords });
-    return parsed.success
-      ? { ok: true, value: parsed.data as ParamsOf<Name> }
-      : refuseShape(parsed.error, 'the request');
+      typeof name === 'string' ? readOwnSecret(node, name) : refuseField('name', 'must be text'),
+    values: reading(methods['/grove/values'], readValues),
+    set: changing(methods['/grove/params/set'], setParam),
+    unset: changing(methods['/grove/params/unset'], unsetParam),
+    apply: changing(methods['/grove/params/apply'], applySettings),
+    addToGroup: changing(methods['/grove/groups/add'], addToGroup),
+    removeFromGroup: changing(methods['/grove/groups/remove'], removeFromGroup),
+    revert: changing(methods['/grove/revert'], revertSettings),
+    trial: () => readTrial({ node }),
+    promoteTrial: changing(methods['/grove/trial/promote'], (call, request) =>
+      takeStep(call, 'promote', request),
+    ),
+    abortTrial: changing(methods['/grove/trial/abort'], (call, request) => takeStep(call, 'abort', request)),
+    widenTrial: changing(methods['/grove/trial/widen'], (call, request) => takeStep(call, 'widen', request)),
+    resumeTrial: changing(methods['/grove/trial/resume'], (call, request) =>
+      takeStep(call, 'resume', request),
+    ),
   };
 }

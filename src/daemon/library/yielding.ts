@@ -12,22 +12,13 @@ import { isPromise } from 'node:util/types';
  * The node itself uses `part`, so an operator's request has no further pause between its steps.
  */
 export function yielding<Part extends object>(part: Part): Part {
-  const prototype = Object.getPrototypeOf(part);
-  const methods = prototype === Object.prototype ? [] : Object.getOwnPropertyNames(prototype);
-  const copy = Object.create(prototype);
-  for (const name of [...Object.keys(part), ...methods.filter((method) => method !== 'constructor')]) {
-    const member: unknown = Reflect.get(part, name);
-    if (typeof member === 'function')
-      copy[name] = (...given: unknown[]) => {
-        const answer: unknown = member.apply(part, given);
-        return isPromise(answer) ? answer.finally(() => nextTurn()) : answer;
-      };
-    else copy[name] = typeof member === 'object' && member !== null ? yielding(member) : member;
-  }
-  // A function that a program replaces, as a test's spy does, is replaced for the node's operators too.
-  return new Proxy(copy, {
-    defineProperty: (target, name, described) =>
-      Reflect.defineProperty(target, name, described) &&
-      (!('value' in described) || Reflect.set(part, name, described.value)),
+  const entries = Object.entries(part).map(([name, member]) => {
+    if (typeof member !== 'function') return [name, yielding(member)];
+    const call = (...given: unknown[]) => {
+      const answer: unknown = member(...given);
+      return isPromise(answer) ? answer.finally(() => nextTurn()) : answer;
+    };
+    return [name, call];
   });
+  return Object.fromEntries(entries);
 }

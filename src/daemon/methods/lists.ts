@@ -1,51 +1,113 @@
-/** Adds to the lists of members and of peers how each one stands. */
+/** The lists of members, peers, params and undone versions: the node's rows, with what deploying knows about each. */
 
-import { setTimeout } from 'node:timers/promises';
-import type { MethodName } from '../../operator/contract/methods.ts';
-import type { Method } from '../../operator/method.ts';
-import type { MemberProgress } from '../../operator/results.ts';
-import type { Json } from '../../protocol/types.ts';
+import type { DeployView } from '../../deploy/method.ts';
+import { method } from '../../deploy/method.ts';
+import type { MemberStanding } from '../../deploy/rollouts/methods/results.ts';
+import { standingsOf } from '../../deploy/rollouts/methods/rollout.ts';
+import type {
+  LevelParam,
+  NamedMember,
+  ParamStatus,
+  PeerStatus,
+  UndoneVersion,
+} from '../../operator/index.ts';
+import {
+  currentPayload,
+  noParams,
+  ownParams,
+  paramsParams,
+  pauseAfter,
+  readLevel,
+  readMembers,
+  result,
+} from '../../operator/index.ts';
+import type { ParamsRequest } from '../../operator/params.ts';
+import { refusalOf } from '../../protocol/index.ts';
+import type { Refusal, Result } from '../../protocol/types.ts';
+import { undoneVersions } from '../problems/changes-undone.ts';
+import { withFollowers } from '../problems/reported-problems.ts';
 
-const lists: readonly string[] = ['/grove/members', '/grove/peers'] satisfies MethodName[];
-
-type Row = { readonly fingerprint: string; readonly [key: string]: Json };
-
-// i[impl grove.standing]
-/** Goes around `withPages`, so that only the rows of the answer are put into words. Other methods are returned as they are. */
-export function withStanding(method: Method): Method {
-  if (!lists.includes(method.name)) return method;
-  return {
-    name: method.name,
-    run: async (call, params) => {
-      const listed = await method.run(call, params);
-      if (!listed.ok) return listed;
-      const rows = listed.value as readonly Row[];
-      const standings = call.control.standings(new Set(rows.map(({ fingerprint }) => fingerprint)));
-      await pauseAfter(standings);
-      const known = new Map(standings.map((member) => [member.fingerprint, member]));
-      const members = rows.map((row) => {
-        const standing = known.get(row.fingerprint);
-        if (standing === undefined) return row;
-        const { state, since, text, seq: last_seq, lost, program, machine } = standing;
-        const progress: Record<keyof MemberProgress, unknown> = {
-          last_seq,
-          state,
-          since,
-          text,
-          lost,
-          program,
-        };
-        // A spread of both takes several times as long, which blocks a leader of 2,000 members.
-        return Object.assign({}, row, progress, machine && method.name === '/grove/members' && { machine });
-      });
-      return { ok: true, value: members as unknown as Json };
-    },
-  };
+/** A member's state in the lists of members and of peers. */
+export interface MemberProgress
+  extends Pick<MemberStanding, 'state' | 'since' | 'text' | 'lost' | 'program'> {
+  /** The newest version that the member is known to have. */
+  readonly last_seq: number | null;
 }
 
-const membersPerTurnMax = 500;
+export interface ListedMember extends NamedMember, Partial<MemberProgress>, Pick<MemberStanding, 'machine'> {
+  /** Absent for a member without groups. */
+  readonly groups?: readonly string[];
+}
 
-/** In a large grove, the work for a request and the making of its answer each take tens of milliseconds, so links and timers get a turn in between. */
-export async function pauseAfter(judged: readonly unknown[]): Promise<void> {
-  if (judged.length > membersPerTurnMax) await setTimeout();
+export interface ListedPeer extends PeerStatus, Partial<MemberProgress> {}
+
+export interface ListedParam extends LevelParam, Pick<ParamStatus, 'followers' | 'followers_unknown'> {}
+
+export const listMethods = {
+  /** The members of the version in force. */
+  '/grove/members': method({
+    role: 'read',
+    paged: true,
+    params: () => noParams,
+    result: result<readonly ListedMember[]>(),
+    run: (call) => readMembers(call.node),
+    describePage: ({ node }, rows) => withProgress(node, rows, { showsMachine: true }),
+  }),
+  /** The links to the other members, and their addresses. */
+  '/grove/peers': method({
+    role: 'read',
+    paged: true,
+    params: () => noParams,
+    result: result<readonly ListedPeer[]>(),
+    run: (call) => call.node.peers(),
+    describePage: ({ node }, rows) => withProgress(node, rows, { showsMachine: false }),
+  }),
+  /** The values of this node, or with `on` those of a member or a group. With `name`, only the value of that param. */
+  '/grove/params': method({
+    role: 'read',
+    paged: true,
+    params: paramsParams,
+    result: result<readonly ListedParam[]>(),
+    run: ({ node }, request) => readParams(node, request),
+  }),
+  /** Versions that members had and that the grove went on without. */
+  '/grove/undone': method({
+    role: 'read',
+    params: () => noParams,
+    result: result<readonly UndoneVersion[]>(),
+    run: ({ node }) =>
+      currentPayload(node) === null ? refusalOf('no-grove') : { ok: true, value: undoneVersions(node) },
+  }),
+};
+
+/** Without `on`: this node's values. */
+export function readParams(
+  node: DeployView,
+  { on, name }: ParamsRequest,
+): Result<readonly ListedParam[], Refusal> {
+  return on === undefined ? readOwnParams(node, name) : readLevel(node, on, name);
+}
+
+export function readOwnParams(node: DeployView, name?: string): Result<readonly ParamStatus[], Refusal> {
+  const own = ownParams(node, name);
+  return own.ok ? { ok: true, value: withFollowers(node, own.value) } : own;
+}
+
+// i[impl grove.standing]
+async function withProgress<Row extends { readonly fingerprint: string }>(
+  node: DeployView,
+  rows: readonly Row[],
+  { showsMachine }: { readonly showsMachine: boolean },
+): Promise<readonly Row[]> {
+  const standings = standingsOf(node, new Set(rows.map(({ fingerprint }) => fingerprint)));
+  await pauseAfter(standings);
+  const known = new Map(standings.map((member) => [member.fingerprint, member]));
+  return rows.map((row) => {
+    const standing = known.get(row.fingerprint);
+    if (standing === undefined) return row;
+    const { state, since, text, seq: last_seq, lost, program, machine } = standing;
+    const progress: Record<keyof MemberProgress, unknown> = { last_seq, state, since, text, lost, program };
+    // A spread of both takes several times as long, which blocks a leader of 2,000 members.
+    return Object.assign({}, row, progress, machine && showsMachine && { machine });
+  });
 }

@@ -1,12 +1,12 @@
 /** Serves operators and new machines on the endpoint: their keys, the methods, and the feeds of the page. */
 import { whenStoreFails } from '../../../actors/index.ts';
+import type { DeployNode } from '../../deploy/method.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import { ownHostname } from '../../files/index.ts';
 import type { FeedHub } from '../../inspector/index.ts';
 import {
   type AuthorisedKeys,
   type MethodOutcome,
-  type NodeControl,
   type OperatorServer,
   openAuthorisedKeys,
   type Problem,
@@ -18,6 +18,7 @@ import type { Endpoint } from '../../transport/index.ts';
 import { debugState } from '../control/debug-state.ts';
 import type { DefinitionsDirectory, DefinitionsOutcome } from '../definitions-directory.ts';
 import type { NodeLog } from '../log.ts';
+import { methods } from '../methods/index.ts';
 import { offerFeeds } from '../node-inspector.ts';
 import { keepLocalKey } from '../node-keys.ts';
 import type { OpenParts } from '../open-parts.ts';
@@ -43,7 +44,7 @@ interface OperatorParts {
   readonly store: DeployNodeStore;
   readonly network: Network;
   readonly running: Running;
-  readonly control: NodeControl;
+  readonly served: DeployNode;
   readonly definitions: DefinitionsDirectory;
   readonly log: NodeLog;
   uptimeSeconds(): number;
@@ -58,18 +59,19 @@ export interface Operators {
 
 export function openOperators(options: OperatorOptions, parts: OperatorParts, opened: OpenParts): Operators {
   const { dataDir } = options;
-  const { store, network, running, control, definitions, log, uptimeSeconds, hub } = parts;
+  const { store, network, running, served, definitions, log, uptimeSeconds, hub } = parts;
   const { endpoint, signer } = network;
   const { system, transport, apps } = running;
   const keys = opened.add(openKeys(dataDir, store, log));
   const feeds = offerFeeds(
-    () => ({ dataDir, log, endpoint, system, control, operators: server, uptimeSeconds }),
+    () => ({ dataDir, log, endpoint, system, served, operators: server, uptimeSeconds }),
     hub,
   );
   const server: OperatorServer = serveOperators({
     openFeed: feeds.open,
     endpoint,
-    control,
+    node: served,
+    methods,
     keys,
     version: packageVersion(),
     hostname: ownHostname(),
@@ -78,7 +80,6 @@ export function openOperators(options: OperatorOptions, parts: OperatorParts, op
     dialableAddresses: () => transport.addresses(),
     enrolments: store.enrolments,
     passing: { lines: system.enrolments, signer, elapsedMs: uptimeMs },
-    wasRevoked: (fingerprint) => store.formerMembers().some((former) => former.fingerprint === fingerprint),
     now: () => systemClock.now(),
     elapsedMs: uptimeMs,
     debug: (seconds) =>
@@ -87,7 +88,7 @@ export function openOperators(options: OperatorOptions, parts: OperatorParts, op
       options.reload?.({
         applyDefinitions: (directory) => {
           apps.system.appsDir = directory;
-          return definitions.apply(directory, control.apps);
+          return definitions.apply(directory, served);
         },
       }) ?? Promise.resolve(noConfiguration),
     reportFault: (method, error) => log.error({ method, err: error }, 'a request failed inside the node'),

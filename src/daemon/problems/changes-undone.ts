@@ -1,8 +1,8 @@
 /** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
 
-import { currentPayload } from '../../operator/grove-view.ts';
-import type { Problem, ResultOf, UndoneVersion } from '../../operator/index.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
+import type { Dismissed, Problem, UndoneVersion } from '../../operator/index.ts';
+import { currentPayload } from '../../operator/index.ts';
+import type { NodeView } from '../../operator/node-view.ts';
 import type { ReplacedRow } from '../../ports/index.ts';
 import {
   exposesGroveKey,
@@ -15,12 +15,13 @@ import {
   type UndoneValue,
 } from '../../protocol/index.ts';
 import type { Change, Json, Member, Refusal, Result } from '../../protocol/types.ts';
+import type { ControlSources } from '../control/control-sources.ts';
 import { dismissLoss } from './storage.ts';
 
 /** A wanted payload arrives within this time, and often shows that nothing was lost. */
 const claimQuietMs = 5_000;
 
-export function undoneVersions(parts: ControlSources): readonly UndoneVersion[] {
+export function undoneVersions(parts: NodeView): readonly UndoneVersion[] {
   const { system, store, clock } = parts;
   if (system.standing?.role !== 'leader') return [];
   const isShown = ({ state, noticedAt }: ReplacedRow) =>
@@ -146,7 +147,7 @@ export async function dismissUndone(
           seq: aside.seq,
           hash: aside.hash,
           dismissed: false,
-        } satisfies ResultOf<'/grove/undone/dismiss'>,
+        } satisfies Dismissed,
       };
     const message = `no undone version has the hash ${name}: see \`undone\``;
     return { ok: false, reason: { code: 'not_found', message } };
@@ -162,6 +163,6 @@ export async function dismissUndone(
   system.tellDismissed();
   return {
     ok: true,
-    value: { seq: row.seq, hash: row.hash, dismissed: true } satisfies ResultOf<'/grove/undone/dismiss'>,
+    value: { seq: row.seq, hash: row.hash, dismissed: true } satisfies Dismissed,
   };
 }

@@ -3,9 +3,8 @@
  * A report may have waited on its way, so an old date alone proves nothing.
  */
 
-import { connectedPeers, currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Problem } from '../../operator/index.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
+import { connectedPeers, currentPayload, futurePayload, knownReports } from '../../operator/index.ts';
 import {
   futureToleranceMs,
   parseTimestamp,
@@ -14,7 +13,7 @@ import {
   shortFingerprint,
 } from '../../protocol/index.ts';
 import { spanText } from '../../text/index.ts';
-import { futurePayload } from './future-payload.ts';
+import type { ControlSources } from '../control/control-sources.ts';
 import { leaderClockAhead } from './leader-clock.ts';
 
 const membersShownMax = 10;

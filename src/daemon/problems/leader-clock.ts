@@ -1,9 +1,8 @@
 /** Compares this node's clock with the leader's. Each report and each payload of the leader has the time of its clock. */
 
-import { connectedPeers, knownReports } from '../../operator/grove-view.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
+import { connectedPeers, futurePayload, knownReports } from '../../operator/index.ts';
 import { futureToleranceMs, parseTimestamp } from '../../protocol/index.ts';
-import { futurePayload } from './future-payload.ts';
+import type { ControlSources } from '../control/control-sources.ts';
 
 /** The leader reports every five minutes, so its newest report is at most this old when a new link brings it. */
 const reportAgeMsMax = 6 * 60_000;

@@ -1,8 +1,8 @@
 /** What a node knows of who can be dialled, for `status`, `doctor` and invites. */
 
-import { connectedPeers, knownAddresses } from '../../operator/grove-view.ts';
 import type { Advice, PeerStatus, Problem } from '../../operator/index.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
+import { connectedPeers, knownAddresses } from '../../operator/index.ts';
+import type { NodeView } from '../../operator/node-view.ts';
 import {
   type BookRow,
   hasAnswered,
@@ -15,6 +15,7 @@ import {
   problemOf,
 } from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
+import type { ControlSources } from '../control/control-sources.ts';
 
 /** After a link came up, the two nodes exchange addresses and try each other's peers within this time. */
 const settledMs = 10_000;
@@ -54,7 +55,7 @@ export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'give
 
 // g[impl enrolment.reachable]
 /** Resolves when each hub that has just joined has named its own addresses, which takes it two seconds. */
-export async function hubsNamedAddresses(parts: ControlSources): Promise<void> {
+export async function hubsNamedAddresses(parts: NodeView): Promise<void> {
   if (parts.system.standing?.role !== 'leader') return;
   const isAwaited = (row: BookRow) =>
     row.direction !== null &&

@@ -1,12 +1,9 @@
 /** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
 
-import { recoveryKeyPlaceNote, removedLeaderNote } from '../../../actors/index.ts';
-import { currentPayload } from '../../operator/grove-view.ts';
 import type { Problem } from '../../operator/index.ts';
-import { keptRecoveryKey } from '../../operator/kept-recovery-key.ts';
-import { leadingKeys } from '../../operator/next-leaders.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
+import { currentPayload, keptRecoveryKey, leadingKeys } from '../../operator/index.ts';
 import { problemOf, recoveryFileName, shortFingerprint } from '../../protocol/index.ts';
+import type { ControlSources } from '../control/control-sources.ts';
 
 export function removalProblems(parts: ControlSources): readonly Problem[] {
   const {

@@ -4,8 +4,9 @@ import { assignedDefinition } from '../../deploy/apps/index.ts';
 import { fetchTroubleOf } from '../../deploy/files/actors/fetch-progress.ts';
 import { currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Advice, Problem } from '../../operator/index.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
+import { currentPayload, knownReports } from '../../operator/index.ts';
 import { appOfParam, appValues, problemOf, unheldSources } from '../../protocol/index.ts';
+import type { ControlSources } from '../control/control-sources.ts';
 
 const problemsMax = 10;
 

@@ -5,7 +5,9 @@ import { openHealing } from '../../deploy/apps/actors/healed-apps.ts';
 import { currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Problem, ResultOf } from '../../operator/index.ts';
 import type { ControlSources } from '../../operator/node-view.ts';
-import { lostWritesNote } from '../../ports/index.ts';
+import { openHealing } from '../../../actors/index.ts';
+import type { Dismissed, Problem } from '../../operator/index.ts';
+import { currentPayload, knownReports } from '../../operator/index.ts';
 import {
   describeLostParts,
   healingOf,
@@ -15,6 +17,7 @@ import {
   type ReportedHealing,
   someOf,
 } from '../../protocol/index.ts';
+import type { ControlSources } from '../control/control-sources.ts';
 
 /** A healing without a loss is shown this long, because a disk that fails once fails again. */
 const shownMs = 7 * 24 * 60 * 60_000;
@@ -106,7 +109,7 @@ function healedMembers(parts: ControlSources) {
 
 // g[impl healing.dismissed]
 /** Null when no loss has this id. The id names one loss, so an operator cannot dismiss a later one unseen. */
-export function dismissLoss(parts: ControlSources, id: string): ResultOf<'/grove/undone/dismiss'> | null {
+export function dismissLoss(parts: ControlSources, id: string): Dismissed | null {
   const { system, store } = parts;
   const seq = system.standing?.version.seq ?? 0;
   if (store.note(lostWritesNote)?.id === id) {

@@ -1,8 +1,8 @@
 /** Notices that a restored leader refuses nodes which its backup does not list: they may be members that joined later. */
 import type { Problem } from '../../operator/index.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
 import type { Clock, GroveStore, LinkTransport } from '../../ports/index.ts';
 import { closeCodes, isListed, parseTimestamp, problemOf, shortFingerprint } from '../../protocol/index.ts';
+import type { ControlSources } from '../control/control-sources.ts';
 
 /** Members dial their leader within minutes; later strangers are just strangers. */
 const afterRestoreMs = 30 * 24 * 60 * 60_000;

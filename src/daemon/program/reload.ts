@@ -1,10 +1,10 @@
 /** Reads the configuration of a running node again: applies what can change, and names what only a restart changes. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ResultOf } from '../../operator/index.ts';
 import { type MethodOutcome, refuse } from '../../operator/index.ts';
 import type { Json, Refusal, Result } from '../../protocol/types.ts';
 import type { NodeLog } from '../log.ts';
+import type { ResultOf } from '../methods/index.ts';
 import type { ReloadableNode } from '../node.ts';
 import { settingRows, valueIn } from '../settings-table.ts';
 import { type Configuration, ConfigurationError } from './configuration.ts';

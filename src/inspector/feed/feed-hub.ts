@@ -5,7 +5,7 @@
 
 import type { InspectionEvent } from 'xstate';
 import { withSender } from '../../../machines/index.ts';
-import type { NodeControl } from '../../operator/index.ts';
+import type { DeployNode } from '../../deploy/method.ts';
 import type { Clock, EventDelivery } from '../../ports/index.ts';
 import {
   type ActorContext,
@@ -27,7 +27,7 @@ import { contextOf } from './records.ts';
 
 interface FeedHubOptions {
   readonly supervisor: unknown;
-  readonly control: NodeControl;
+  readonly served: DeployNode;
   readonly fingerprint: string;
   readonly clock: Clock;
   readonly rounds: Rounds;
@@ -63,10 +63,10 @@ export class FeedHub {
   constructor(options: FeedHubOptions) {
     this.#options = options;
     this.rounds = options.rounds;
-    this.#began = { at: this.now(), afterEvent: options.control.newestEvent() };
+    this.#began = { at: this.now(), afterEvent: options.served.system.events.newest };
     this.root = options.supervisor as InspectedActor;
     this.convergence = new Convergence(options.fingerprint, () => this.now());
-    const status = options.control.status();
+    const status = options.served.status();
     this.convergence.begin(status.is_member ? status.current_seq : 0);
     this.convergence.onMark = (mark) => {
       for (const page of this.#pages) page.mark(mark);
@@ -148,7 +148,7 @@ export class FeedHub {
   }
 
   subscribeEvents(since: string | null, deliver: (delivery: EventDelivery) => boolean) {
-    return this.#options.control.subscribe(since, deliver);
+    return this.#options.served.system.events.subscribe(since, deliver);
   }
 
   eventRecord(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): EventRecord | EventGap {

@@ -14,15 +14,19 @@ interface HubParts {
 /** The hub inspects the node's actors until it is closed. `role` is that of its own rounds. */
 export function createHub(parts: HubParts, role: Role): FeedHub {
   const { node, clock, log } = parts;
-  const { supervisor, control, fingerprint } = node;
+  const { supervisor, served, fingerprint } = node;
   const rounds = createRounds(parts, role);
-  return new FeedHub({ supervisor, control, fingerprint, clock, rounds, failed: logFailure(log) });
+  return new FeedHub({ supervisor, served, fingerprint, clock, rounds, failed: logFailure(log) });
 }
 
 /** Rounds whose answers are those that a key with this role gets. */
 export function createRounds({ node, clock, log }: HubParts, role: Role): Rounds {
   return new Rounds({
-    node: { control: node.control, answer: (bytes, actor) => node.answer(bytes, actor, role) },
+    node: {
+      served: node.served,
+      methods: node.methods,
+      answer: (bytes, actor) => node.answer(bytes, actor, role),
+    },
     clock,
     processorMs,
     failed: logFailure(log),

@@ -1,5 +1,8 @@
 /** `/page/standing`: the verdict on the whole grove, in a size that does not grow with its members. */
-import type { MemberStanding, NodeControl, Rollout } from '../../operator/index.ts';
+
+import type { DeployNode } from '../../deploy/method.ts';
+import type { MemberStanding, Rollout } from '../../deploy/rollouts/methods/results.ts';
+import { trialStatusOf } from '../../deploy/trials/methods/trial-view.ts';
 import { type GroveStanding, type SharedTrouble, type Stand, stands } from '../contract.ts';
 import { countStands, rowOf, standOf } from './member-rows.ts';
 import { type Recent, recentVersions } from './recent-versions.ts';
@@ -9,7 +12,7 @@ const troublesMax = 5;
 /** Members in these states are held up by an app or by the version itself. */
 const troubled: ReadonlySet<Stand> = new Set(['lost', 'undid', 'failing', 'behind', 'probation']);
 
-export function createStanding(control: NodeControl): (rollout: Rollout) => Promise<GroveStanding> {
+export function createStanding(served: DeployNode): (rollout: Rollout) => Promise<GroveStanding> {
   // The history and an ended trial are slow to read, and change only with the version.
   let known: {
     readonly version: string;
@@ -18,9 +21,9 @@ export function createStanding(control: NodeControl): (rollout: Rollout) => Prom
   } | null = null;
   return async ({ seq, published_at, is_complete, sentences, brief, members, trial: running }) => {
     const version = `${seq} ${published_at} ${is_complete}`;
-    const readTrial = async () => (is_complete ? trialAt(control, seq) : null);
+    const readTrial = async () => (is_complete ? trialAt(served, seq) : null);
     if (known?.version !== version)
-      known = { version, recent: await recentVersions(control, known?.recent), trial: await readTrial() };
+      known = { version, recent: await recentVersions(served, known?.recent), trial: await readTrial() };
     const trial = running === undefined ? known.trial : await readTrial();
     const mentioned = new Set(
       [...sentences, ...(brief?.sentences ?? [])].map(({ fingerprint }) => fingerprint),
@@ -38,8 +41,8 @@ export function createStanding(control: NodeControl): (rollout: Rollout) => Prom
   };
 }
 
-async function trialAt(control: NodeControl, seq: number | null): Promise<GroveStanding['trial']> {
-  const answer = await control.trial();
+async function trialAt(served: DeployNode, seq: number | null): Promise<GroveStanding['trial']> {
+  const answer = await trialStatusOf(served);
   if (!answer.ok || answer.value === null) return null;
   const { id, state, verdict, text, ended_seq } = answer.value;
   return (ended_seq ?? seq) === seq ? { id, state, verdict, text } : null;

@@ -1,5 +1,6 @@
 /** A member of the rollout as the page shows and counts it. */
-import type { MemberStanding } from '../../operator/index.ts';
+
+import type { MemberStanding } from '../../deploy/rollouts/methods/results.ts';
 import type { MemberRow, Stand, StandCounts } from '../contract.ts';
 
 export function standOf({

@@ -1,6 +1,7 @@
 /** `/page/members`: searches, counts and sorts all members on the node, so that the page gets only the rows that it shows. */
 import * as z from 'zod';
-import type { MemberStanding, NodeControl, Rollout } from '../../operator/index.ts';
+import type { DeployNode } from '../../deploy/method.ts';
+import type { MemberStanding, Rollout } from '../../deploy/rollouts/methods/results.ts';
 import { foldForSearch, naturalOrder } from '../../text/index.ts';
 import { findCharactersMax, type MemberRow, type MembersPage, stands, standWords } from '../contract.ts';
 import { countEach, countStands, groupsOf, programOf, rowOf, standOf } from './member-rows.ts';
@@ -22,7 +23,7 @@ export const wantedSchema = z.strictObject({
 export type Wanted = z.infer<typeof wantedSchema>;
 
 // w[impl view.members]
-export function createMembersPage(control: NodeControl): (rollout: Rollout, wanted: Wanted) => MembersPage {
+export function createMembersPage(served: DeployNode): (rollout: Rollout, wanted: Wanted) => MembersPage {
   // Sorting thousands of labels is the largest cost here, and they change seldom.
   let places: ReadonlyMap<string, number> = new Map();
   return ({ members }, wanted) => {
@@ -48,7 +49,7 @@ export function createMembersPage(control: NodeControl): (rollout: Rollout, want
       matching: matching.length,
       offset,
       rows: withPeers(
-        control,
+        served,
         matching.slice(offset, offset + limit).map(({ member }) => rowOf(member)),
       ),
       programs: counted(current.flatMap((member) => programOf(member) ?? [])),
@@ -96,8 +97,8 @@ function searchedText(member: MemberStanding): string {
   return foldForSearch([...parts, ...alike].join(' '));
 }
 
-function withPeers(control: NodeControl, rows: readonly MemberRow[]): readonly MemberRow[] {
-  const listed = rows.length === 0 ? null : control.peers();
+function withPeers(served: DeployNode, rows: readonly MemberRow[]): readonly MemberRow[] {
+  const listed = rows.length === 0 ? null : served.peers();
   const peers = new Map(listed?.ok === true ? listed.value.map((peer) => [peer.fingerprint, peer]) : []);
   return rows.map((row) => {
     const peer = peers.get(row.fingerprint);

@@ -57,7 +57,7 @@ export class Rounds {
   /** The page is served in a round that begins at once, and in all later ones. */
   serve(taker: RoundTaker): void {
     this.#takers.add(taker);
-    this.#events ??= this.#options.node.control.subscribe(null, (delivery) => {
+    this.#events ??= this.#options.node.served.system.events.subscribe(null, (delivery) => {
       if (delivery.kind === 'event') this.#happened(delivery.event.type);
       return true;
     });

@@ -1,90 +1,121 @@
 /** The methods `/keys/…`: the keys of operators. */
 
-import { recheckTrialKey } from '../../deploy/trials/methods/steps.ts';
+import * as z from 'zod';
+
 import { problemOf } from '../../protocol/index.ts';
 import type { Refusal, Result } from '../../protocol/types.ts';
 import { findNamed } from '../find-named.ts';
 import { hasAny, legacyOf, noteMade, revokedWithLegacy } from '../key-legacy.ts';
-import { implement, type Method, type MethodCall } from '../method.ts';
-import type { KeyLegacy } from '../results.ts';
+import { type MethodCall, method, result } from '../method.ts';
+import type { KeyAuthorised, KeyLegacy, KeyRevoked, ListedKey } from '../results.ts';
 import { roles } from '../roles.ts';
+import { fingerprintSchema, labelSchema, nameSchema, noParams } from '../schemas.ts';
+import type { NamedMember } from '../settings/types.ts';
+import { recordAudit } from '../who-asked.ts';
 
-export const keysMethods = [
+export const keysMethods = {
   // i[impl keys.list]
-  implement('/keys/list', ({ keys }) => {
-    const unconfirmed = new Set(keys.unconfirmed().map(({ fingerprint }) => fingerprint));
-    const value = keys.list().map(({ fingerprint, label, role, source }) => ({
-      fingerprint,
-      label,
-      role,
-      source,
-      ...(unconfirmed.has(fingerprint) ? { unconfirmed: true } : {}),
-    }));
-    return { ok: true, value };
+  /** The keys that may operate the node. */
+  '/keys/list': method({
+    role: 'read',
+    paged: true,
+    params: () => noParams,
+    result: result<readonly ListedKey[]>(),
+    run: ({ keys }) => {
+      const unconfirmed = new Set(keys.unconfirmed().map(({ fingerprint }) => fingerprint));
+      const value = keys.list().map(({ fingerprint, label, role, source }) => ({
+        fingerprint,
+        label,
+        role,
+        source,
+        ...(unconfirmed.has(fingerprint) ? { unconfirmed: true } : {}),
+      }));
+      return { ok: true, value };
+    },
   }),
-
-  // i[impl keys.confirm]
-  implement('/keys/confirm', ({ keys, control, actor }) => {
-    const confirmed = keys.unconfirmed().map(({ fingerprint, label }) => ({ fingerprint, label }));
-    keys.confirm();
-    if (confirmed.length > 0) {
-      const summary = `confirmed the keys of a restored backup: ${confirmed.length}`;
-      control.record({ method: '/keys/confirm', summary, actor });
-    }
-    return { ok: true, value: { confirmed } };
-  }),
-
   // i[impl keys.authorise]
-  implement('/keys/authorise', (call, { fingerprint, label, role: named }) => {
-    const before = call.keys.find(fingerprint);
-    // A key that a restore brought back is confirmed by this, and keeps its role unless another is named.
-    const isUnconfirmed = call.keys.unconfirmed().some((key) => key.fingerprint === fingerprint);
-    const role = named ?? (isUnconfirmed ? before?.role : undefined);
-    const given = role ?? 'admin';
-    const answer = { ok: true, value: { role: given, role_before: before?.role ?? null } } as const;
-    if (before !== null && before.role === role && before.label === label && !isUnconfirmed) return answer;
-    const authorised = call.keys.authorise({ fingerprint, label, ...(role === undefined ? {} : { role }) });
-    if (!authorised.ok) return authorised;
-    call.keys.confirm(fingerprint);
-    if (before === null || roles.indexOf(given) > roles.indexOf(before.role)) noteMade(call, fingerprint);
-    recheckTrialKey(call);
-    // i[impl keys.audit]
-    call.control.record({
-      method: '/keys/authorise',
-      summary: `authorised ${label} (${fingerprint}) with the role ${given}`,
-      actor: call.actor,
-    });
-    return answer;
+  /** Lets a key in, or changes its role. */
+  '/keys/authorise': method({
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        fingerprint: fingerprintSchema,
+        label: labelSchema,
+        role: z.enum(roles, { error: `must be one of ${roles.join(', ')}` }).optional(),
+      }),
+    result: result<KeyAuthorised>(),
+    run: (call, { fingerprint, label, role: named }) => {
+      const before = call.keys.find(fingerprint);
+      // A key that a restore brought back is confirmed by this, and keeps its role unless another is named.
+      const isUnconfirmed = call.keys.unconfirmed().some((key) => key.fingerprint === fingerprint);
+      const role = named ?? (isUnconfirmed ? before?.role : undefined);
+      const given = role ?? 'admin';
+      const answer = { ok: true, value: { role: given, role_before: before?.role ?? null } } as const;
+      if (before !== null && before.role === role && before.label === label && !isUnconfirmed) return answer;
+      const authorised = call.keys.authorise({ fingerprint, label, ...(role === undefined ? {} : { role }) });
+      if (!authorised.ok) return authorised;
+      call.keys.confirm(fingerprint);
+      if (before === null || roles.indexOf(given) > roles.indexOf(before.role)) noteMade(call, fingerprint);
+      call.node.keysChanged(call.keys);
+      // i[impl keys.audit]
+      recordAudit(call.node, {
+        method: '/keys/authorise',
+        summary: `authorised ${label} (${fingerprint}) with the role ${given}`,
+        actor: call.actor,
+      });
+      return answer;
+    },
   }),
-
   // i[impl keys.revoke]
-  implement('/keys/revoke', (call, { fingerprint: name, cascade = false }) => {
-    const named = findNamed(
-      name,
-      [...call.keys.list(), ...(cascade ? revokedWithLegacy(call) : [])],
-      '`keys list`',
-    );
-    if (!named.ok) return named;
-    const { fingerprint, label } = named.value;
-    const revoked = call.keys.find(fingerprint) === null ? null : revokeKey(call, fingerprint);
-    if (revoked?.ok === false) return revoked;
-    // Spare the caller's key, which the revoked key may have authorised.
-    const ended = cascade ? endLegacy(call, legacyOf(call, fingerprint, call.key)) : null;
-    if (ended?.ok === false) return ended;
-    const left = legacyOf(call, fingerprint);
-    const notes = [`${problemOf('key-legacy', { fingerprint, label, ...left }).message}.`];
-    return {
-      ok: true,
-      value: { ...(ended && { ended: ended.value }), ...(hasAny(left) && { left, notes }) },
-    };
+  /** Removes a key, and closes its connections. With `cascade`, also ends the tokens and keys that it made. */
+  '/keys/revoke': method({
+    role: 'admin',
+    params: () => z.strictObject({ fingerprint: nameSchema, cascade: z.boolean().optional() }),
+    result: result<KeyRevoked>(),
+    run: (call, { fingerprint: name, cascade = false }) => {
+      const named = findNamed(
+        name,
+        [...call.keys.list(), ...(cascade ? revokedWithLegacy(call) : [])],
+        '`keys list`',
+      );
+      if (!named.ok) return named;
+      const { fingerprint, label } = named.value;
+      const revoked = call.keys.find(fingerprint) === null ? null : revokeKey(call, fingerprint);
+      if (revoked?.ok === false) return revoked;
+      // Spare the caller's key, which the revoked key may have authorised.
+      const ended = cascade ? endLegacy(call, legacyOf(call, fingerprint, call.key)) : null;
+      if (ended?.ok === false) return ended;
+      const left = legacyOf(call, fingerprint);
+      const notes = [`${problemOf('key-legacy', { fingerprint, label, ...left }).message}.`];
+      return {
+        ok: true,
+        value: { ...(ended && { ended: ended.value }), ...(hasAny(left) && { left, notes }) },
+      };
+    },
   }),
-] satisfies Method[];
+  // i[impl keys.confirm]
+  /** Confirms the keys that came back with a restored backup. */
+  '/keys/confirm': method({
+    role: 'admin',
+    params: () => noParams,
+    result: result<{ readonly confirmed: readonly NamedMember[] }>(),
+    run: ({ keys, node, actor }) => {
+      const confirmed = keys.unconfirmed().map(({ fingerprint, label }) => ({ fingerprint, label }));
+      keys.confirm();
+      if (confirmed.length > 0) {
+        const summary = `confirmed the keys of a restored backup: ${confirmed.length}`;
+        recordAudit(node, { method: '/keys/confirm', summary, actor });
+      }
+      return { ok: true, value: { confirmed } };
+    },
+  }),
+};
 
 function revokeKey(call: MethodCall, fingerprint: string): Result<unknown, Refusal> {
   const revoked = call.keys.revoke(fingerprint);
   if (!revoked.ok) return revoked;
-  recheckTrialKey(call);
-  call.control.record({
+  call.node.keysChanged(call.keys);
+  recordAudit(call.node, {
     method: '/keys/revoke',
     summary: `revoked ${revoked.value.label} (${fingerprint})`,
     actor: call.actor,
@@ -95,11 +126,11 @@ function revokeKey(call: MethodCall, fingerprint: string): Result<unknown, Refus
 
 // i[impl keys.legacy]
 function endLegacy(call: MethodCall, legacy: KeyLegacy): Result<KeyLegacy, Refusal> {
-  const { control, enrolment, actor } = call;
+  const { node, enrolment, actor } = call;
   for (const { id, hash } of enrolment.desk.ids()) {
     if (!legacy.tokens.some((token) => token.id === id)) continue;
     enrolment.desk.withdraw(hash);
-    control.record({ method: '/grove/token/withdraw', summary: `enrolment token ${id}`, actor });
+    recordAudit(node, { method: '/grove/token/withdraw', summary: `enrolment token ${id}`, actor });
   }
   if (legacy.tokens.length > 0) enrolment.server.open();
   for (const { fingerprint } of legacy.keys) {

@@ -1,89 +1,118 @@
 /** `/grove/revoke`: removes members, and says what the removal drops and what it does not end. */
 
-import { refusalOf, shortFingerprint, someOf, withAllTried } from '../../protocol/index.ts';
+import * as z from 'zod';
+import { membersMax, refusalOf, shortFingerprint, someOf, withAllTried } from '../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../protocol/types.ts';
 import { type Named, nameFinder } from '../../text/index.ts';
 import { afterRemoval } from '../after-removal.ts';
 import { change, counted, numbered } from '../change.ts';
-import { findMember } from '../find-member.ts';
+import { findMember, revokedNames } from '../find-member.ts';
 import { findNamed } from '../find-named.ts';
-import { implement, type MethodCall } from '../method.ts';
+import { versionOf } from '../grove-view.ts';
+import { type MethodCall, method, result } from '../method.ts';
+import { leadingKeys } from '../next-leaders.ts';
+import { changeOptions, recoverySchema } from '../params.ts';
 import type { Revoked, RevokedMember } from '../results.ts';
+import { nameSchema, noParams } from '../schemas.ts';
 import { refuseStrandingAll } from '../stranded-members.ts';
+import { recordAudit } from '../who-asked.ts';
 
-// g[impl removal.revoke]
-export const revokeMethod = implement(
-  '/grove/revoke',
-  async (
-    call,
-    {
-      fingerprint: name,
-      others = [],
-      recovery,
-      destroyed = false,
-      keep_token: keepsToken = false,
-      ...options
-    },
-  ) => {
-    const held = call.control.version();
-    if (!held.ok) return held;
-    const found = findKeys(call, held.value, [name, ...others], recovery !== undefined || destroyed);
-    if (!found.ok) return found;
-    const keys = found.value;
-    const status = call.control.status();
-    if (!status.is_member) return refusalOf('no-grove');
-    const stranding = refuseStrandingAll(call.control, keys);
-    // On another node a recovery would take the grove over. The removal is refused there, with the leader's name.
-    const mayRecover =
-      status.role === 'leader' && keys.every(({ fingerprint }) => fingerprint !== status.own_fp);
-    let { expect_seq } = options;
-    let answer: Revoked = { seq: status.current_seq, members_count: status.members_count };
-    // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
-    if (recovery !== undefined && mayRecover) {
-      const objections = stranding;
-      const recovered = await change(
-        call,
-        { kind: 'take-over', recovery },
-        options,
-        numbered,
-        [],
-        objections,
-      );
-      if (!recovered.ok) return recovered;
-      answer = { ...answer, ...recovered.value, recovered: true };
-      expect_seq = undefined;
-    }
-    const [fp, ...more] = keys
-      .filter(({ isMember }) => isMember || !mayRecover)
-      .map(({ fingerprint }) => fingerprint);
-    if (fp !== undefined) {
-      const revoked = await change(
-        call,
-        { kind: 'revoke', fp, ...(more.length > 0 && { others: more }) },
-        { ...options, expect_seq },
-        counted,
-        [],
-        answer.recovered === true ? [] : stranding,
-      );
-      if (!revoked.ok) return revoked;
-      answer = { ...answer, ...revoked.value };
-    }
-    answer = afterRemoval(call, keys, { keepsToken }, answer);
-    if (destroyed) noteDestroyed(call, keys);
-    const revoked = describeRevoked(call, held.value, keys);
-    const dropped = droppedNotes(revoked, held.value.seq);
-    const notes = [...(answer.notes ?? []), ...dropped];
-    return {
-      ok: true,
-      value: {
-        ...answer,
-        ...(others.length + dropped.length > 0 && { revoked }),
-        ...(notes.length > 0 && { notes }),
-        ...whatRemains(call, keys[0]?.fingerprint),
+export const revokeMethods = {
+  // g[impl removal.revoke]
+  /** Revokes a member. */
+  '/grove/revoke': method({
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        fingerprint: nameSchema,
+        others: z.array(nameSchema).max(membersMax).optional(),
+        recovery: recoverySchema.optional(),
+        destroyed: z.boolean().optional(),
+        keep_token: z.boolean().optional(),
+        ...changeOptions,
+      }),
+    result: result<Revoked>(),
+    run: async (
+      call,
+      {
+        fingerprint: name,
+        others = [],
+        recovery,
+        destroyed = false,
+        keep_token: keepsToken = false,
+        ...options
       },
-    };
-  },
-);
+    ) => {
+      const held = versionOf(call.node);
+      if (!held.ok) return held;
+      const found = findKeys(call, held.value, [name, ...others], recovery !== undefined || destroyed);
+      if (!found.ok) return found;
+      const keys = found.value;
+      const status = call.node.status();
+      if (!status.is_member) return refusalOf('no-grove');
+      const stranding = refuseStrandingAll(call.node, keys);
+      // On another node a recovery would take the grove over. The removal is refused there, with the leader's name.
+      const mayRecover =
+        status.role === 'leader' && keys.every(({ fingerprint }) => fingerprint !== status.own_fp);
+      let { expect_seq } = options;
+      let answer: Revoked = { seq: status.current_seq, members_count: status.members_count };
+      // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
+      if (recovery !== undefined && mayRecover) {
+        const objections = stranding;
+        const recovered = await change(
+          call,
+          { kind: 'take-over', recovery },
+          options,
+          numbered,
+          [],
+          objections,
+        );
+        if (!recovered.ok) return recovered;
+        answer = { ...answer, ...recovered.value, recovered: true };
+        expect_seq = undefined;
+      }
+      const [fp, ...more] = keys
+        .filter(({ isMember }) => isMember || !mayRecover)
+        .map(({ fingerprint }) => fingerprint);
+      if (fp !== undefined) {
+        const revoked = await change(
+          call,
+          { kind: 'revoke', fp, ...(more.length > 0 && { others: more }) },
+          { ...options, expect_seq },
+          counted,
+          [],
+          answer.recovered === true ? [] : stranding,
+        );
+        if (!revoked.ok) return revoked;
+        answer = { ...answer, ...revoked.value };
+      }
+      answer = afterRemoval(call, keys, { keepsToken }, answer);
+      if (destroyed) noteDestroyed(call, keys);
+      const revoked = describeRevoked(call, held.value, keys);
+      const dropped = droppedNotes(revoked, held.value.seq);
+      const notes = [...(answer.notes ?? []), ...dropped];
+      return {
+        ok: true,
+        value: {
+          ...answer,
+          ...(others.length + dropped.length > 0 && { revoked }),
+          ...(notes.length > 0 && { notes }),
+          ...whatRemains(call, keys[0]?.fingerprint),
+        },
+      };
+    },
+  }),
+  /** The fingerprints of revoked members, and their labels in lower case. */
+  '/grove/members/revoked': method({
+    role: 'read',
+    params: () => noParams,
+    result: result<{ readonly names: readonly string[] }>(),
+    run: async ({ node }) => ({
+      ok: true,
+      value: { names: await revokedNames(node) },
+    }),
+  }),
+};
 
 type Found = ReturnType<typeof findMember>;
 
@@ -100,7 +129,7 @@ function findKeys(
   const keys = new Map<string, Key>();
   for (const name of names) {
     const known = find(name);
-    const member = known.ok ? known : findMember(call.control, name);
+    const member = known.ok ? known : findMember(call.node, name);
     const key = member.ok || !takesRemoved ? member : findRemovedKey(call, name, member);
     if (!key.ok) return key;
     keys.set(key.value.fingerprint, { ...key.value, isMember: member.ok });
@@ -109,21 +138,20 @@ function findKeys(
 }
 
 /** A key that was removed earlier and can still lead. */
-function findRemovedKey({ control }: MethodCall, name: string, otherwise: Found): Found {
+function findRemovedKey({ node }: MethodCall, name: string, otherwise: Found): Found {
   if (!otherwise.ok && otherwise.reason.code !== 'not_found') return otherwise;
-  const removed = control
-    .leadingKeys()
+  const removed = leadingKeys(node)
     .filter(({ is_member }) => !is_member)
     .map(({ fingerprint, label }) => ({ fingerprint, label: label ?? shortFingerprint(fingerprint) }));
   const found = findNamed(name, removed, '`standby list`');
   return found.ok || found.reason.code !== 'not_found' ? found : otherwise;
 }
 
-function noteDestroyed({ control, actor }: MethodCall, keys: readonly Named[]): void {
-  const leading = new Set(control.leadingKeys().map(({ fingerprint }) => fingerprint));
+function noteDestroyed({ node, actor }: MethodCall, keys: readonly Named[]): void {
+  const leading = new Set(leadingKeys(node).map(({ fingerprint }) => fingerprint));
   for (const { fingerprint, label } of keys.filter((key) => leading.has(key.fingerprint))) {
-    control.markDestroyed(fingerprint);
-    control.record({
+    node.store.markDestroyed(fingerprint);
+    recordAudit(node, {
       method: '/grove/revoke',
       summary: `the machine ${label} (${fingerprint}) is destroyed`,
       actor,
@@ -133,7 +161,7 @@ function noteDestroyed({ control, actor }: MethodCall, keys: readonly Named[]): 
 
 // g[impl removal.dropped]
 function describeRevoked(
-  { control }: MethodCall,
+  { node }: MethodCall,
   before: Payload,
   keys: readonly Named[],
 ): readonly RevokedMember[] {
@@ -147,7 +175,7 @@ function describeRevoked(
     for (const fp of members) had.get(fp)?.groups.add(name);
   for (const { name, on = '' } of [...(before.values ?? []), ...(withAllTried(before).trial?.set ?? [])])
     had.get(on)?.values.add(name);
-  const leading = control.leadingKeys().filter(({ is_destroyed }) => !is_destroyed);
+  const leading = leadingKeys(node).filter(({ is_destroyed }) => !is_destroyed);
   return [...had].map(([fingerprint, { label, groups, values }]) => {
     const why = leading.find((key) => key.fingerprint === fingerprint)?.why;
     return {
@@ -184,8 +212,8 @@ function droppedNotes(revoked: readonly RevokedMember[], seq: number): readonly 
 }
 
 /** Each field is absent when there is nothing to say. */
-function whatRemains({ control }: MethodCall, fingerprint: string | undefined) {
-  const key = control.leadingKeys().find((known) => known.fingerprint === fingerprint);
+function whatRemains({ node }: MethodCall, fingerprint: string | undefined) {
+  const key = leadingKeys(node).find((known) => known.fingerprint === fingerprint);
   return {
     ...(key === undefined ? {} : { can_still_lead: key.why, is_destroyed: key.is_destroyed }),
   };

@@ -1,8 +1,9 @@
 /** Which members a value for the grove or a group reaches, and which keep a value of a narrower level. Pure. */
+
+import type { Published } from '../../deploy/rollouts/methods/publish/results.ts';
 import { ctlStep, isFingerprint, isSealed } from '../../protocol/index.ts';
 import type { Payload, Place, Value } from '../../protocol/types.ts';
 import { naturalOrder } from '../../text/index.ts';
-import type { Published } from './types.ts';
 import { namedMember } from './views.ts';
 
 /** The part of a version that says who gets which value. */

@@ -1,20 +1,21 @@
 /** Operator requests about apps, on a node with a simulated network and clock. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { findProblems } from '../../../src/daemon/problems/problems.ts';
-import { createAppsControl } from '../../../src/deploy/apps/methods/app-views.ts';
-import type { AppsControl } from '../../../src/deploy/apps/methods/results.ts';
+import { listApps, listMappings, showApp } from '../../../src/deploy/apps/methods/app-views.ts';
+import { askApp } from '../../../src/deploy/apps/methods/ask-app.ts';
+import type { DeployView } from '../../../src/deploy/method.ts';
 import { operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { appOf, create, map, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 
 let grove: TestGrove;
 let node: TestNode;
-let apps: AppsControl;
+let view: DeployView;
 beforeEach(async () => {
   grove = new TestGrove();
   node = grove.node(1);
   await node.found();
   const { system, store, clock } = node;
-  apps = createAppsControl({ system, store, clock, ownFingerprint: node.fingerprint });
+  view = { system, store, clock, ownFingerprint: node.fingerprint };
 });
 afterEach(() => grove.close());
 
@@ -26,9 +27,9 @@ async function publish(value: string, kind: 'text' | 'multiline' = 'text'): Prom
 
 const secret = 'correct horse';
 const shown = () => {
-  const view = apps.show('web');
-  if (!view.ok) throw new Error(view.reason.message);
-  return view.value;
+  const app = showApp(view, 'web');
+  if (!app.ok) throw new Error(app.reason.message);
+  return app.value;
 };
 
 describe('an app', () => {
@@ -47,7 +48,10 @@ describe('an app', () => {
     ]);
     node.hooks.manner = () => ({ ms: 100, output: 'as the command printed it' });
     await node.askApp('web', { what: 'set', name: 'key', value: secret });
-    expect([shown().state, apps.list()]).toMatchObject(['operating', [{ app: 'web', state: 'operating' }]]);
+    expect([shown().state, listApps(view)]).toMatchObject([
+      'operating',
+      [{ app: 'web', state: 'operating' }],
+    ]);
     grove.advance(500);
     expect(shown()).toMatchObject({ state: 'idle', generation: 2, failures: 0, last_error: null });
     expect(shown().params[1]).toMatchObject({ name: 'key', value: null, is_set: true });
@@ -59,8 +63,8 @@ describe('an app', () => {
         changes: [{ name: 'key', sha256: null }],
       },
     ]);
-    expect(JSON.stringify([shown(), apps.list()])).not.toContain(secret);
-    expect(apps.show('mail')).toMatchObject({ ok: false, reason: { code: 'not_found' } });
+    expect(JSON.stringify([shown(), listApps(view)])).not.toContain(secret);
+    expect(showApp(view, 'mail')).toMatchObject({ ok: false, reason: { code: 'not_found' } });
   });
 
   // g[verify apps.busy]
@@ -70,7 +74,8 @@ describe('an app', () => {
       await create(node, appOf('web'));
       const set = async (value: string, runMs: number) => {
         node.hooks.manner = () => ({ ms: runMs });
-        const answer = apps.ask(
+        const answer = askApp(
+          view,
           'web',
           what === 'run' ? { what } : { what, name: 'greeting', value },
           operator,
@@ -111,7 +116,7 @@ describe('an app', () => {
     ] as const;
     const answers: boolean[] = [];
     for (const ask of asks) {
-      const asked = apps.ask('web', ask, operator);
+      const asked = askApp(view, 'web', ask, operator);
       for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
       grove.advance(50);
       answers.push((await asked).ok);
@@ -137,7 +142,7 @@ describe('a mapping', () => {
   // g[verify mapping.states] g[verify actuation.problems]
   it('reports the state of an app, and its errors as problems of the node', async () => {
     const states = () => {
-      const mappings = apps.mappings();
+      const mappings = listMappings(view);
       return mappings.ok ? mappings.value.map(({ state, applied_seq }) => [state, applied_seq]) : mappings;
     };
     await publish('first');
@@ -158,6 +163,6 @@ describe('a mapping', () => {
     await publish('two\nlines', 'multiline');
     expect([states(), problems()]).toEqual([[['incompatible', 5]], ['mapping-incompatible']]);
     await node.leave(true);
-    expect(apps.mappings()).toMatchObject({ ok: false, reason: { code: 'not_found' } });
+    expect(listMappings(view)).toMatchObject({ ok: false, reason: { code: 'not_found' } });
   });
 });

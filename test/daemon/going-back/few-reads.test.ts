@@ -1,6 +1,7 @@
 /** A leader that has just started reads few stored versions, and answers as if it had read all. */
 // g[verify store.scopes]
 import { expect, it, vi } from 'vitest';
+import { releasesOf } from '../../../src/deploy/releases/methods/releases.ts';
 import { places, ReleaseGrove } from './release-grove.ts';
 
 async function restart(sites: ReleaseGrove) {
@@ -24,7 +25,7 @@ it('lists releases, removes a member and goes back without reading the versions 
   await sites.node(4).crash();
   await sites.leader.set('count', '3');
   const reads = vi.spyOn(await restart(sites), 'payloadAt');
-  expect((await sites.control.releases('shop')).map(({ message }) => message).join('')).toBe('DCBA');
+  expect((await releasesOf(sites.view, 'shop')).map(({ message }) => message).join('')).toBe('DCBA');
   await sites.publish({ kind: 'revoke', fp: sites.node(2).fingerprint });
   expect(reads.mock.calls.filter(([seq]) => [1, 2].includes(seq - to))).toEqual([]);
   await sites.rollBack({ to });
@@ -52,7 +53,7 @@ it('knows of old failed trials, and of the failures of members that are off', as
   await sites.setHours('always');
   for (const number of places.sites) await sites.node(number).crash();
   await sites.leader.set('count', '1');
-  const answers = async () => [await sites.control.releases('shop'), await sites.wayBack()] as const;
+  const answers = async () => [await releasesOf(sites.view, 'shop'), await sites.wayBack()] as const;
   await restart(sites);
   const quick = await answers();
   expect(quick[0].flatMap(({ failed, message }) => (failed ? message : []))).toEqual([

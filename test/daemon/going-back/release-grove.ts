@@ -1,16 +1,17 @@
 /** A leader, one member in the group `staging` and three in `sites`, on the virtual clock. Each release of `shop` starts with its title. */
+
 import { cpSync } from 'node:fs';
 import { expect, onTestFinished } from 'vitest';
+import type { ParamsOf } from '../../../src/daemon/methods/index.ts';
 import { assignedDefinition } from '../../../src/deploy/apps/index.ts';
 import type { DefinitionVerifier } from '../../../src/deploy/ports.ts';
 import { rollBack } from '../../../src/deploy/releases/methods/rollback.ts';
-import type { ParamsOf } from '../../../src/operator/contract/methods.ts';
 import { assert, readSignedApp } from '../../../src/protocol/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
 import { SimulatedSigners } from '../../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
-import { controlOf } from '../../operator/fixture.ts';
+import { timedNodeOf } from '../../operator/fixture.ts';
 
 export const places = { staging: [2], sites: [3, 4, 5] } as const;
 export type Place = keyof typeof places;
@@ -49,8 +50,8 @@ export class ReleaseGrove {
     return this.node(this.leaderNumber);
   }
 
-  get control() {
-    return controlOf(this.leader, {}, new Set());
+  get view() {
+    return timedNodeOf(this.leader);
   }
 
   node(number: number): TestNode {
@@ -146,7 +147,7 @@ export class ReleaseGrove {
   }
 
   async rollBack(request: Partial<ParamsOf<'/grove/rollback'>> = {}) {
-    const call = { control: this.control, actor: operator };
+    const call = { node: this.view, actor: operator };
     const answer = await rollBack(call, { app: 'shop', on: 'sites', ...request });
     if (!request.dry_run) this.settle();
     return answer;

@@ -16,6 +16,7 @@ import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
 import type { RecordedValue } from '../../../src/deploy/apps/ports/app-record.ts';
 import { appsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
+import { rolloutOf } from '../../../src/deploy/rollouts/methods/rollout.ts';
 import { writeRecord } from '../../../src/store/healing/record-files.ts';
 import { readRecord } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
@@ -67,8 +68,8 @@ export async function leaderAndSite(dataDir = temporaryDirectory()) {
   const site = await start();
   await leader.run('init', '--label', 'office');
   await site.run('join', (await leader.json('invite', site.fingerprint, 'site')).invite);
-  const rowOf = ({ control }: OperatedNode = leader) =>
-    control.rollout().members.find(({ label }) => label === 'site');
+  const rowOf = ({ served }: OperatedNode = leader) =>
+    rolloutOf(served).members.find(({ label }) => label === 'site');
   await soon(() => expect(rowOf()?.state).toBe('up-to-date'));
   await site.run('apps', 'apply', join(keys, 'route.json'));
   await leader.run('set', 'release', '1');

@@ -5,6 +5,7 @@ import Database from 'better-sqlite3';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../../src/daemon/index.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
+import { listApps } from '../../../src/deploy/apps/methods/app-views.ts';
 import { RecordKeeper } from '../../../src/store/healing/record-keeper.ts';
 import { temporaryDirectory } from '../../cli/ctl.ts';
 import { codesOf, expectToFollow, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';
@@ -164,7 +165,7 @@ it('resumes the change of an app that was running', async () => {
   await soon(() => expect(existsSync(join(path, 'begun'))).toBe(true));
   giveUp(node).begin();
   await soon(() => expect(existsSync(join(path, 'done'))).toBe(true));
-  await soon(() => expect(node.control.apps.list()).toMatchObject([{ state: 'idle' }]));
+  await soon(() => expect(listApps(node.served)).toMatchObject([{ state: 'idle' }]));
 });
 
 // i[verify library.gives-up]

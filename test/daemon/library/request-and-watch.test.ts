@@ -204,8 +204,7 @@ it('lets the event loop turn in every asynchronous function, also for a refusal 
     refusal: () => node.request('/events/subscribe', {}),
     misshapen: () => node.settings.set(80 as never, undefined as never),
     trial: () => node.settings.trial(),
-    history: () => node.control.history({}),
-    nested: () => node.control.apps.diff('shop'),
+    execute: () => node.control.execute({ type: 'withdraw', requestId: 'none' }, undefined as never),
     close: () => node.close(),
     closeAgain: () => node.close(),
     afterClose: () => node.request('/grove/status'),
@@ -224,12 +223,11 @@ it('has functions that a program can compare, replace and freeze', async () => {
   const { status } = node.control;
   expect(node.control.status).toBe(status);
   const spy = vi.spyOn(node.control, 'status');
-  await node.request('/grove/status');
+  expect(node.control.status()).toMatchObject({ is_member: true });
   expect(node.control.status).toHaveBeenCalled();
   spy.mockRestore();
   expect(node.control.status).toBe(status);
   expect(await Object.freeze(node.settings).trial()).toHaveProperty('ok');
-  expect(node.control.uploads?.holds({ sha256: 'ab'.repeat(32), size: 1 })).toBe(false);
 });
 
 // i[verify library.watch] i[verify library.watch-list]

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { startNode } from '../../../src/daemon/index.ts';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
+import { askApp } from '../../../src/deploy/apps/methods/ask-app.ts';
 import type { GroveCommand } from '../../../src/operator/index.ts';
 import type { Change } from '../../../src/protocol/types.ts';
 import { temporaryDirectory } from '../../cli/ctl.ts';
@@ -24,7 +25,7 @@ const wrongValues: readonly unknown[] = [
 type Call = readonly [path: string, ...given: unknown[]];
 
 /** Right calls, with every field that reaches an actor. */
-function rightCalls(fp: string, directory: string): Call[] {
+function rightCalls(fp: string): Call[] {
   const [stranger, key] = ['ab'.repeat(32), 'cd'.repeat(32)];
   const motd = { name: 'motd', kind: 'text', value: 'hi' } as const;
   const recovery = { number: 1, grant: 'ef'.repeat(64) };
@@ -108,31 +109,13 @@ function rightCalls(fp: string, directory: string): Call[] {
     },
     { type: 'accept-jump', seq: 9 },
   ];
-  const definition = appDefinitionSchema.parse({
-    app: 'shop',
-    params: [{ name: 'text' }],
-    render: [{ target: join(directory, 'shop.conf'), template: '{{text}}' }],
-  });
-  const asks = [
-    { what: 'apply', definition },
-    { what: 'set', name: 'text', value: 'hi' },
-    { what: 'unset', name: 'text' },
-    { what: 'map', appParam: 'text', groveParam: 'motd' },
-    { what: 'unmap', appParam: 'text' },
-    { what: 'hold', lastGood: false, forMs: 1 },
-    { what: 'resume' },
-  ];
   return [
     ...commands.map((command): Call => ['control.execute', command]),
-    ...asks.map((ask): Call => ['control.apps.ask', 'shop', ask]),
     [
       'control.execute',
       { type: 'change', change: { kind: 'republish' } },
       { ...me, session: 'a', user: 'b' },
     ],
-    ['control.apps.ask', 'shop', { what: 'resume' }, me],
-    ['control.diagnose', fp, 'shop'],
-    ['control.record', { method: 'a', summary: 'b', actor: me }],
     ['control.subscribe', null, () => true],
     ['settings.set', { name: 'motd', value: 'hi', on: fp }, me],
     ['request', '/grove/params/set', { name: 'motd', value: 'hi', on: fp }, me],
@@ -165,7 +148,7 @@ async function call(node: OperatedNode, path: string, given: readonly unknown[])
   const names = path.split('.');
   const owner = names.slice(0, -1).reduce<object>((part, name) => Reflect.get(part, name), node);
   const run = async () => Reflect.get(owner, names.at(-1) ?? '').apply(owner, given);
-  const promisesAnswer = /^(request|settings\.|control\.(execute|apps\.ask))/.test(path);
+  const promisesAnswer = /^(request|settings\.|control\.execute)/.test(path);
   // The other functions may throw at their caller.
   if (promisesAnswer) expect(await run()).toHaveProperty('ok');
   else await run().catch((error: unknown) => expect(error).toHaveProperty('message'));
@@ -173,14 +156,9 @@ async function call(node: OperatedNode, path: string, given: readonly unknown[])
 
 // i[verify library.arguments]
 it('refuses wrong values in every public function, and takes a correct change right after each', async () => {
-  const { path: directory, remove } = temporaryDirectory();
-  onTestFinished(remove);
   const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   const functions = [...functionsOf(leader.control, 'control'), ...functionsOf(leader.settings, 'settings')];
-  const calls = [
-    ...rightCalls(member.fingerprint, directory),
-    ...functions.map((path): Call => [path, 1, 1]),
-  ];
+  const calls = [...rightCalls(member.fingerprint), ...functions.map((path): Call => [path, 1, 1])];
   const places = calls.flatMap(([path, ...given]) => placesIn(given).map((put) => ({ path, put })));
   let count = 0;
   const property = fc.asyncProperty(
@@ -215,8 +193,10 @@ it.each([80n, Symbol('wrong'), '', 'a\0b'])(
   'asks no member for the diagnosis of an app named %o',
   async (app) => {
     const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
-    expect(await leader.control.diagnose?.(member.fingerprint, app as string)).toMatchObject({
-      reason: { code: 'invalid_request', message: 'app: must be the name of an app' },
+    expect(
+      await leader.request('/grove/diagnose', { on: member.fingerprint, app: app as string }),
+    ).toMatchObject({
+      reason: { code: 'invalid_request' },
     });
   },
 );
@@ -246,7 +226,7 @@ it('names the wrong field, and gives a missing author a name', async () => {
   expect(await execute({ type: 'change', change })).toMatchObject({
     reason: { code: 'invalid_request', message: 'command.change.set.0.value: must be text' },
   });
-  expect(node.control.audit(1)).toMatchObject([{ actor: { display: 'a program' } }]);
+  expect(node.served.store.audit(1)).toMatchObject([{ actor: { display: 'a program' } }]);
 });
 
 // i[verify library.arguments]
@@ -260,7 +240,7 @@ it('takes a change without the lists that it does not need, from an author with 
     expect(await node.control.execute({ type: 'change', change } as never, { id: 7 } as never)).toMatchObject(
       { ok: true },
     );
-  expect(node.control.audit(1)).toMatchObject([{ actor: { kind: 'program', id: '7', display: '7' } }]);
+  expect(node.served.store.audit(1)).toMatchObject([{ actor: { kind: 'program', id: '7', display: '7' } }]);
 });
 
 // i[verify library.arguments]
@@ -310,9 +290,9 @@ it("takes the text 'false' for false in a flag, and for a text everywhere else",
 it('holds an app for a time that has a fraction', async () => {
   const node = await operatedNode();
   const definition = appDefinitionSchema.parse({ app: 'shop', on_change: { command: ['true'] } });
-  await node.control.apps.ask('shop', { what: 'apply', definition }, me);
+  await askApp(node.served, 'shop', { what: 'apply', definition }, me);
   const hold = { what: 'hold', lastGood: false, forMs: 3_600_000 / 7 } as const;
-  expect(await node.control.apps.ask('shop', hold, me)).toMatchObject({ ok: true });
+  expect(await askApp(node.served, 'shop', hold, me)).toMatchObject({ ok: true });
   expect(codesOf(node)).toContain('app-held');
 });
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
 import { type Answer, createHelperClient } from '../../../src/deploy/helper/index.ts';
+import { rolloutOf } from '../../../src/deploy/rollouts/methods/rollout.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode } from '../../daemon/secret-nodes.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
@@ -42,7 +43,7 @@ it('the leader, doctor and diagnose name a silent helper, and no app is blamed',
   const [leader] = (await groveOf()) as [OperatedNode];
   const site = await operatedNode({ helper: front.path });
   await site.run('join', (await leader.json('invite', site.fingerprint, 'site')).invite);
-  const row = () => leader.control.rollout().members.find(({ label }) => label === 'site');
+  const row = () => rolloutOf(leader.served).members.find(({ label }) => label === 'site');
   const health = () => site.system.healthRecords?.recordOf('shop')?.verdict;
   await expect.poll(() => [row()?.state, health()]).toEqual(['up-to-date', 'healthy']);
   expect((await site.attempt('doctor')).stdout).toContain('the root helper answers');

@@ -7,6 +7,7 @@ import { silentNodeLog } from '../../../src/daemon/log.ts';
 import { startNode } from '../../../src/daemon/node.ts';
 import { inSandbox } from '../../../src/daemon/sandbox.ts';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
+import { listApps } from '../../../src/deploy/apps/methods/app-views.ts';
 import { performOn, portOf } from '../../../src/deploy/helper/index.ts';
 import type { ChangeOutcome } from '../../../src/deploy/ports.ts';
 import { loadUserKey } from '../../../src/operator/index.ts';
@@ -110,7 +111,7 @@ describe.skipIf(!isRoot)('root', () => {
 
   // i[verify ctl.system-diff]
   it('sees the lines that differ and would change, without secrets', async () => {
-    const { control } = await start();
+    const { served } = await start();
     const file = writeSource('size {{size}}\n');
     expect((await local('apps', 'apply', file, '--dry-run')).stdout).toContain('+size 1');
     expect(readdirSync(place.apps)).toEqual([]);
@@ -119,7 +120,7 @@ describe.skipIf(!isRoot)('root', () => {
     await local('apps', 'param', 'set', 'web', 'key', 'hunter2');
     await expect.poll(written).toBe('size 1\n');
     // The run for the password would overwrite the edit below.
-    await expect.poll(() => control.apps.list()[0]?.state).toBe('idle');
+    await expect.poll(() => listApps(served)[0]?.state).toBe('idle');
     writeFileSync(target(), 'by hand hunter2\n');
     expect((await local('apps', 'diff', 'web')).stdout).toMatch(/-by hand.*\n.*\+size 1/);
     const { stdout } = await local('apps', 'apply', writeSource('key {{key}}\n'), '--dry-run');

@@ -1,7 +1,7 @@
 /** Random histories of whole nodes on a virtual clock, with the default grace time. Each message is held against `told-model.ts`. */
 import { expect, it, onTestFinished } from 'vitest';
 import { supervise } from '../../../actors/index.ts';
-import { createNodeControl } from '../../../src/daemon/control/node-control.ts';
+import { servedNodeOf } from '../../../src/daemon/control/node-control.ts';
 import { silentNodeLog } from '../../../src/daemon/log.ts';
 import { provideNotifier } from '../../../src/daemon/notifier/provide-notifier.ts';
 import { SeededRandom } from '../../../src/simulation/world/seeded-random.ts';
@@ -191,7 +191,7 @@ class History {
     if (number !== office) return node;
     for (const model of this.#models.values()) model.restart();
     const { system, clock, store, startedMs, fingerprint: ownFingerprint } = node;
-    const control = createNodeControl({
+    const served = servedNodeOf({
       system,
       clock,
       store,
@@ -201,7 +201,7 @@ class History {
     });
     const options = { notify: 'https://chat.example.org/hook', notifyAfter: graceMs / 1_000 };
     const notifier = provideNotifier(
-      { system, clock, store, control, log: silentNodeLog },
+      { system, clock, store, served, log: silentNodeLog },
       options,
       async (_, text) => {
         if (this.#troubles.has('receiver')) return 'status 503';

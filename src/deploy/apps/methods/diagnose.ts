@@ -1,7 +1,6 @@
 /** Finds the route to a member from the reports, asks it for a diagnosis, and puts each failure into words. */
 
 import { currentPayload } from '../../../operator/grove-view.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
 import {
   assignedApps,
   boundedDiagnosis,
@@ -17,6 +16,7 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../../protocol/types.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
+import type { DeployView } from '../../method.ts';
 import { awaitFirstReports } from '../../rollouts/methods/first-reports.ts';
 import { type JudgedMember, openingText, upstreamOf } from '../../rules.ts';
 import { trialMachineOf } from '../../trials/actors/trial-state.ts';
@@ -26,7 +26,7 @@ import { assignedDefinition } from '../index.ts';
 
 // i[impl fleet.diagnose]
 export async function diagnoseMember(
-  parts: ControlSources,
+  parts: DeployView,
   fingerprint: string,
   app: string,
 ): Promise<Result<Diagnosis, Refusal>> {
@@ -68,7 +68,7 @@ export async function diagnoseMember(
 }
 
 /** A member forgets its failure when the trial is aborted. The leader shows that failure until the next version. */
-function outputOfAbort({ store, system }: ControlSources, fingerprint: string, app: string): string {
+function outputOfAbort({ store, system }: DeployView, fingerprint: string, app: string): string {
   const abort = trialMachineOf(system.supervisor.system)?.context.lastAbort;
   if (!abort || abort.seq !== system.standing?.version.seq) return '';
   const reason = store
@@ -78,7 +78,7 @@ function outputOfAbort({ store, system }: ControlSources, fingerprint: string, a
 }
 
 // i[impl window.diagnose]
-function noCommandAdvice(parts: ControlSources, { fp, label, evidence }: JudgedMember, app: string): string {
+function noCommandAdvice(parts: DeployView, { fp, label, evidence }: JudgedMember, app: string): string {
   const payload = currentPayload(parts);
   if (payload === null || !assignedDiagnose(payload, fp, app))
     return payload?.displaced && assignedDiagnose({ ...payload, trial: payload.displaced }, fp, app)

@@ -1,9 +1,8 @@
-/** What the members' reports say about their apps. The daemon implements it. */
+/** What the members' reports say about their apps. */
 
 import type { ValueSource } from '../../../operator/settings/types.ts';
 import type { FetchProgress, NextSteps } from '../../../protocol/index.ts';
 import type { ShownSigners } from '../../../protocol/signers/reported-signers.ts';
-import type { Refusal, Result } from '../../../protocol/types.ts';
 import type { FleetState } from '../../../text/fleet-words.ts';
 import type { AppRecord } from '../../rules.ts';
 
@@ -178,11 +177,4 @@ export interface FleetWanted {
   readonly app?: string | undefined;
   readonly members_limit: number;
   readonly members_offset: number;
-}
-
-export interface FleetControl {
-  /** Refused on a node that does not lead. */
-  apps(wanted: FleetWanted, showsOutput: boolean): Promise<Result<Fleet, Refusal>>;
-  /** Null for a fingerprint that is no member's. */
-  member(fingerprint: string, showsOutput: boolean): Promise<MemberApps | null>;
 }

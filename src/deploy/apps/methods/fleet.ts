@@ -1,66 +1,127 @@
 /** `/grove/apps`, `/grove/members/show` and `/grove/diagnose`: what the members run, and why it fails. */
 
+import * as z from 'zod';
+
 import { namingTheLeader } from '../../../operator/change.ts';
 import { findMember } from '../../../operator/find-member.ts';
-import { implement, type Method, type MethodCall } from '../../../operator/method.ts';
-import type { NodeDiagnosed } from '../../../operator/results.ts';
-import { nodeItself, refusalOf } from '../../../protocol/index.ts';
+import { result } from '../../../operator/method.ts';
+import { countSchema, nameSchema, noParams, paramNameSchema } from '../../../operator/schemas.ts';
+import { recordAudit } from '../../../operator/who-asked.ts';
+import type { Diagnosis } from '../../../protocol/index.ts';
+import { membersMax, nodeItself, refusalOf } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
+import type { DeployCall } from '../../method.ts';
+import { method } from '../../method.ts';
+import type { MemberStanding } from '../../rollouts/methods/results.ts';
 import { refuseUnknownApp } from '../../rollouts/methods/retry.ts';
+import { standingsOf } from '../../rollouts/methods/rollout.ts';
+import { diagnoseMember } from './diagnose.ts';
+import type { Fleet, MemberApps } from './fleet-results.ts';
+import { groveSigners } from './grove-signers.ts';
+import { readFleet, readMemberApps } from './read-fleet.ts';
+import type { GroveSigners } from './signers-results.ts';
 
 const unavailable = refusalOf('no-reports');
 
 // i[impl fleet.output]
-export function showsOutput({ role }: MethodCall): boolean {
+export function showsOutput({ role }: DeployCall): boolean {
   return role !== 'read';
 }
 
-export const fleetMethods = [
-  implement('/grove/apps', async (call, wanted) => {
-    const fleet = await call.control.fleet.apps(wanted, showsOutput(call));
-    if (!fleet.ok) return { ok: false, reason: namingTheLeader(call, fleet.reason) };
-    if (wanted.app === undefined || fleet.value.apps_count > 0) return fleet;
-    return (await refuseUnknownApp(call, wanted.app)) ?? fleet;
+export interface ShownMember extends Omit<MemberStanding, 'apps'>, MemberApps {}
+
+export interface Diagnosed extends NodeDiagnosed {
+  readonly app: string;
+}
+
+export interface NodeDiagnosed extends Diagnosis {
+  readonly fingerprint: string;
+  readonly label: string;
+}
+
+export const fleetMethods = {
+  // i[impl fleet.member]
+  /** One member: its state, its apps, its addresses and its host name. */
+  '/grove/members/show': method({
+    role: 'read',
+    params: () => z.strictObject({ member: nameSchema }),
+    result: result<ShownMember>(),
+    run: async (call, { member }) => {
+      const { node } = call;
+      const found = findMember(node, member);
+      if (!found.ok) return found;
+      const { fingerprint } = found.value;
+      const apps = await readMemberApps(node, fingerprint, showsOutput(call));
+      const [standing] = standingsOf(node, new Set([fingerprint]));
+      const peers = node.peers();
+      if (!peers.ok) return peers;
+      if (apps == null || standing === undefined) return unavailable;
+      const known = standing.is_self
+        ? call.dialableAddresses()
+        : (peers.value.find((peer) => peer.fingerprint === fingerprint)?.addresses ?? []);
+      return {
+        ok: true,
+        value: { ...standing, ...apps, addresses: [...new Set([...known, ...apps.addresses])] },
+      };
+    },
   }),
-  implement('/grove/signers', (call) => {
-    const signers = call.control.signers();
-    return signers.ok ? signers : { ok: false, reason: namingTheLeader(call, signers.reason) };
+  /** On the leader: the apps of all members, counted by state and running value. Each app has one page of its members. */
+  '/grove/apps': method({
+    role: 'read',
+    paged: 'apps',
+    params: () =>
+      z.strictObject({
+        app: paramNameSchema.optional(),
+        members_limit: countSchema(0, membersMax).default(25),
+        members_offset: countSchema(0, membersMax).default(0),
+      }),
+    result: result<Fleet>(),
+    run: async (call, wanted) => {
+      const fleet = await readFleet(call.node, wanted, showsOutput(call));
+      if (!fleet.ok) return { ok: false, reason: namingTheLeader(call, fleet.reason) };
+      if (wanted.app === undefined || fleet.value.apps_count > 0) return fleet;
+      return (await refuseUnknownApp(call, wanted.app)) ?? fleet;
+    },
+  }),
+  /** On the leader: the signing keys that each member trusts, and the newest list. */
+  '/grove/signers': method({
+    role: 'read',
+    paged: 'members',
+    params: () => noParams,
+    result: result<GroveSigners>(),
+    run: (call) => {
+      const signers = groveSigners(call.node);
+      return signers.ok ? signers : { ok: false, reason: namingTheLeader(call, signers.reason) };
+    },
   }),
   // i[impl fleet.diagnose]
-  implement('/grove/diagnose', async (call, { app, on }) => {
-    const diagnosed = await diagnose(call, app, on);
-    return diagnosed.ok ? { ok: true, value: { app, ...diagnosed.value } } : diagnosed;
+  /** On the leader: the output of an app's `diagnose` command on one member. */
+  '/grove/diagnose': method({
+    role: 'publish',
+    params: () => z.strictObject({ app: paramNameSchema, on: nameSchema }),
+    result: result<Diagnosed>(),
+    run: async (call, { app, on }) => {
+      const diagnosed = await diagnose(call, app, on);
+      return diagnosed.ok ? { ok: true, value: { app, ...diagnosed.value } } : diagnosed;
+    },
   }),
-  implement('/grove/diagnose/node', (call, { on }) => diagnose(call, nodeItself, on)),
-  // i[impl fleet.member]
-  implement('/grove/members/show', async (call, { member }) => {
-    const { control } = call;
-    const found = findMember(control, member);
-    if (!found.ok) return found;
-    const { fingerprint } = found.value;
-    const apps = await control.fleet.member(fingerprint, showsOutput(call));
-    const [standing] = control.standings(new Set([fingerprint]));
-    const peers = control.peers();
-    if (!peers.ok) return peers;
-    if (apps == null || standing === undefined) return unavailable;
-    const known = standing.is_self
-      ? call.dialableAddresses()
-      : (peers.value.find((peer) => peer.fingerprint === fingerprint)?.addresses ?? []);
-    return {
-      ok: true,
-      value: { ...standing, ...apps, addresses: [...new Set([...known, ...apps.addresses])] },
-    };
+  /** On the leader: what one member knows of its machine, its problems and its last warnings, as text. */
+  '/grove/diagnose/node': method({
+    role: 'publish',
+    params: () => z.strictObject({ on: nameSchema }),
+    result: result<NodeDiagnosed>(),
+    run: (call, { on }) => diagnose(call, nodeItself, on),
   }),
-] satisfies Method[];
+};
 
-async function diagnose(call: MethodCall, app: string, on: string): Promise<Result<NodeDiagnosed, Refusal>> {
-  const { control, actor } = call;
-  const found = findMember(control, on);
+async function diagnose(call: DeployCall, app: string, on: string): Promise<Result<NodeDiagnosed, Refusal>> {
+  const { node, actor } = call;
+  const found = findMember(node, on);
   if (!found.ok) return found;
   const { fingerprint, label } = found.value;
   const summary = `diagnose ${app === nodeItself ? 'the node' : app} on ${label} (${fingerprint})`;
-  control.record({ method: 'diagnose', summary, actor });
-  const diagnosis = await control.diagnose(fingerprint, app);
+  recordAudit(node, { method: 'diagnose', summary, actor });
+  const diagnosis = await diagnoseMember(node, fingerprint, app);
   if (!diagnosis.ok) return { ok: false, reason: namingTheLeader(call, diagnosis.reason) };
   return { ok: true, value: { fingerprint, label, ...diagnosis.value } };
 }

@@ -4,8 +4,7 @@
  */
 
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
-import type { GroveSigners, MemberSigners, Problem } from '../../../operator/index.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
+import type { Problem } from '../../../operator/index.ts';
 import {
   appOfParam,
   appValues,
@@ -28,7 +27,9 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../../protocol/types.ts';
 import { naturalOrder } from '../../../text/index.ts';
+import type { DeployView } from '../../method.ts';
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../index.ts';
+import type { GroveSigners, MemberSigners } from './signers-results.ts';
 
 interface KnownList {
   readonly list: ReportedSigners;
@@ -50,7 +51,7 @@ const states: readonly MemberSigners['state'][] = ['differs', 'unknown', 'curren
 const noKeys = reportedSigners({ serial: 0, keys: [] });
 
 // i[impl signers.compared]
-export function groveSigners(parts: ControlSources): Result<GroveSigners, Refusal> {
+export function groveSigners(parts: DeployView): Result<GroveSigners, Refusal> {
   const payload = currentPayload(parts);
   if (payload === null) return refusalOf('no-grove');
   const { leader_fp } = payload;
@@ -70,7 +71,7 @@ export function groveSigners(parts: ControlSources): Result<GroveSigners, Refusa
   return { ok: true, value: { newest: shown, members } };
 }
 
-export function signersProblems(parts: ControlSources): readonly Problem[] {
+export function signersProblems(parts: DeployView): readonly Problem[] {
   const payload = currentPayload(parts);
   if (payload?.leader_fp !== parts.ownFingerprint) return [];
   const reporting = reportingMembers(parts, payload);
@@ -151,7 +152,7 @@ function stateOf(list: ReportedSigners | null, newest: KnownList | null): Member
   return list.digest === newest.list.digest ? 'current' : 'differs';
 }
 
-function reportingMembers(parts: ControlSources, { members }: Payload): readonly Reporting[] {
+function reportingMembers(parts: DeployView, { members }: Payload): readonly Reporting[] {
   const { known } = knownReports(parts);
   return members.map(({ fp: fingerprint, label }) => {
     const report = known.get(fingerprint)?.report;

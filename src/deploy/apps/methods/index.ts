@@ -1,87 +1,263 @@
 /** The methods `/apps/…`, `/grove/map`, `/grove/unmap` and `/grove/mappings`. */
 
-import type { ResultOf } from '../../../operator/contract/methods.ts';
+import * as z from 'zod';
+
 import type { Refused } from '../../../operator/errors.ts';
 import { operationsShownMax } from '../../../operator/limits.ts';
-import { implement, type Method, type MethodCall } from '../../../operator/method.ts';
-import type { AppApplied, Mapped, ShownApp, Warned } from '../../../operator/results.ts';
-import { guarded, memberLabelName, unacceptedGuards } from '../../../protocol/index.ts';
+import { result } from '../../../operator/method.ts';
+import { ownParams } from '../../../operator/own-values.ts';
+import { acceptOptions } from '../../../operator/params.ts';
+import type { Empty } from '../../../operator/results.ts';
+import { noParams, paramNameSchema } from '../../../operator/schemas.ts';
+import {
+  guarded,
+  isFollowable,
+  memberLabelName,
+  nameRule,
+  refusalOf,
+  unacceptedGuards,
+  unprefixedName,
+} from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
 import { didYouMeanInstead } from '../../../text/index.ts';
 import { describeProblems, type FileProblem, shownPath } from '../../../text/yaml/index.ts';
-import { definitionDoubts, definitionToJson, parseDefinitionFile, resolveApp } from '../index.ts';
+import type { DeployCall } from '../../method.ts';
+import { method } from '../../method.ts';
+import {
+  appDefinitionSchema,
+  definitionDoubts,
+  definitionToJson,
+  parseDefinitionFile,
+  resolveApp,
+} from '../index.ts';
 import type { AppAsk, AppDefinition } from '../rules/app-types.ts';
-import { withKnownFields } from '../rules/index.ts';
+import { holdMsMax, withKnownFields } from '../rules/index.ts';
+import { listApps, listMappings, overwrittenFiles, overwrittenText, showApp } from './app-views.ts';
+import { askApp } from './ask-app.ts';
 import { showsOutput } from './fleet.ts';
-import type { AppView } from './results.ts';
+import type {
+  AppApplied,
+  AppCreated,
+  AppDifferenceView,
+  AppPreviewed,
+  AppSummary,
+  AppView,
+  Mapped,
+  MappingView,
+  OverwrittenView,
+  Scheduled,
+  ShownApp,
+  Warned,
+} from './results.ts';
+
+const followedNameSchema = z.string().overwrite(unprefixedName).refine(isFollowable, `must be ${nameRule}`);
+
+const appParams = () => z.strictObject({ app: paramNameSchema });
 
 // i[impl apps.methods]
-export const appsMethods = [
-  implement('/apps/create', (call, definition) =>
-    create(call, definition, ['generation'], unplacedDoubts(definition)),
-  ),
+export const appsMethods = {
+  /** The apps of this node. */
+  '/apps/list': method({
+    role: 'read',
+    paged: true,
+    params: () => noParams,
+    result: result<readonly AppSummary[]>(),
+    run: (call) => ({ ok: true, value: listApps(call.node) }),
+  }),
+  /** An app's definition, values and last operations. Some fields of its state, such as `since`, are sent only if `fields` names them. */
+  '/apps/show': method({
+    role: 'read',
+    params: () => appParams().extend({ fields: z.array(z.string().max(64)).max(256).optional() }),
+    result: result<ShownApp>(),
+    run: (call, { app, fields = [] }) => {
+      const view = showApp(call.node, app);
+      if (!view.ok) return view;
+      const isHidden = view.value.definition.tell_leader === true && !showsOutput(call);
+      return { ok: true, value: viewOf(isHidden ? withoutOutput(view.value) : view.value, fields) };
+    },
+  }),
+  /** Creates an app. The parameters are the fields of its definition file. */
+  '/apps/create': method({
+    role: 'admin',
+    params: () => appDefinitionSchema,
+    result: result<Omit<AppCreated, 'app'>>(),
+    run: (call, definition) => create(call, definition, ['generation'], unplacedDoubts(definition)),
+  }),
   // i[impl app.definition-text]
-  implement('/apps/create-from', async (call, { text, accept }) => {
-    const file = parseDefinitionFile(text);
-    if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
-    return create(call, file.definition, ['app', 'generation'], placed(file.warnings), accept);
+  /** Creates an app from the text of a definition file. */
+  '/apps/create-from': method({
+    role: 'admin',
+    params: () => z.strictObject({ text: z.string(), accept: acceptOptions.accept }),
+    result: result<AppCreated>(),
+    run: async (call, { text, accept }) => {
+      const file = parseDefinitionFile(text);
+      if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
+      return create(call, file.definition, ['app', 'generation'], placed(file.warnings), accept);
+    },
   }),
   // g[impl apps.apply]
-  implement('/apps/apply', async (call, { text, dry_run, accept }) => {
-    const file = parseDefinitionFile(text);
-    if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
-    const { definition, warnings } = file;
-    if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
-    const refused = dry_run ? null : refuseMisfits(call, definition, accept);
-    if (refused !== null) return refused;
-    const left = filesLeft(call.control.apps.show(definition.name), definition);
-    const outcome: Result<ResultOf<'/apps/apply'>, Refusal> = dry_run
-      ? await call.control.apps.preview(definition)
-      : await ask(call, definition.name, { what: 'apply', definition }, applied);
-    return withWarnings(call, outcome, definition, placed(warnings), left);
+  /** Creates or changes an app from the text of a definition file. `dry_run` gives a preview. */
+  '/apps/apply': method({
+    role: 'admin',
+    params: () =>
+      z.strictObject({ text: z.string(), dry_run: z.boolean().default(false), accept: acceptOptions.accept }),
+    result: result<AppApplied | AppPreviewed>(),
+    run: async (call, { text, dry_run, accept }) => {
+      const file = parseDefinitionFile(text);
+      if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
+      const { definition, warnings } = file;
+      if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
+      const refused = dry_run ? null : refuseMisfits(call, definition, accept);
+      if (refused !== null) return refused;
+      const left = filesLeft(showApp(call.node, definition.name), definition);
+      const outcome: Result<AppApplied | AppPreviewed, Refusal> = dry_run
+        ? await call.node.system.survey.preview(definition)
+        : await ask(call, definition.name, { what: 'apply', definition }, applied);
+      return withWarnings(call, outcome, definition, placed(warnings), left);
+    },
   }),
-  implement('/apps/diff', (call, { app }) => call.control.apps.diff(app)),
-  implement('/apps/overwritten', (call, { app }) => call.control.apps.overwritten(app)),
-  implement('/apps/overwritten/text', async (call, { app, name }) => {
-    const text = await call.control.apps.overwrittenText(app, name);
-    return text.ok ? { ok: true, value: { text: text.value } } : text;
+  /** Removes an app. */
+  '/apps/remove': method({
+    role: 'admin',
+    params: appParams,
+    result: result<Empty>(),
+    run: (call, { app }) => ask(call, app, { what: 'remove' }, []),
   }),
-  ...(['run', 'retry', 'cancel', 'resume'] as const).map((what) =>
-    implement(`/apps/${what}`, (call, { app }) => ask(call, app, { what }, scheduled)),
-  ),
-  implement('/apps/hold', (call, { app, last_good: lastGood, for_ms: forMs }) =>
-    ask(call, app, { what: 'hold', lastGood, forMs }, scheduled),
-  ),
-  implement('/apps/list', (call) => ({ ok: true, value: call.control.apps.list() })),
-  implement('/apps/show', (call, { app, fields = [] }) => {
-    const view = call.control.apps.show(app);
-    if (!view.ok) return view;
-    const isHidden = view.value.definition.tell_leader === true && !showsOutput(call);
-    return { ok: true, value: viewOf(isHidden ? withoutOutput(view.value) : view.value, fields) };
+  /** How the app's files differ from their expected content. */
+  '/apps/diff': method({
+    role: 'admin',
+    storesNothing: true,
+    params: appParams,
+    result: result<AppDifferenceView>(),
+    run: async ({ node }, { app }) => {
+      const row = node.store.apps.app(app);
+      return row === null
+        ? refusalOf('no-app', app)
+        : { ok: true, value: await node.system.survey.difference(row) };
+    },
   }),
-  implement('/apps/remove', (call, { app }) => ask(call, app, { what: 'remove' }, [])),
-  implement('/apps/install/invoke', (call, { app }) => ask(call, app, { what: 'install' }, scheduled)),
-  implement('/apps/params/set', async (call, { app, name, value, accept }) => {
-    // i[impl settings.empty-required]
-    const view = value === '' ? call.control.apps.show(app) : null;
-    const isEmptied =
-      view?.ok && view.value.params.some((one) => one.name === name && one.required && one.value !== '');
-    const refused = isEmptied
-      ? unacceptedGuards({ accept }, [guarded('required-value', { name, by: app })])
-      : null;
-    return refused ?? ask(call, app, { what: 'set', name, value }, scheduled);
+  /** The kept copies of edited files that the node wrote anew. */
+  '/apps/overwritten': method({
+    role: 'admin',
+    storesNothing: true,
+    params: appParams,
+    result: result<readonly OverwrittenView[]>(),
+    run: (call, { app }) => overwrittenFiles(call.node, app),
   }),
-  implement('/apps/params/unset', (call, { app, name }) =>
-    ask(call, app, { what: 'unset', name }, scheduled),
-  ),
-  implement('/grove/map', (call, { app, app_param: appParam, grove_param: groveParam }) =>
-    ask(call, app, { what: 'map', appParam, groveParam }, mapped),
-  ),
-  implement('/grove/unmap', (call, { app, app_param: appParam }) =>
-    ask(call, app, { what: 'unmap', appParam }, []),
-  ),
-  implement('/grove/mappings', (call) => call.control.apps.mappings()),
-] satisfies Method[];
+  /** The text of such a copy, without the values of secrets. */
+  '/apps/overwritten/text': method({
+    role: 'admin',
+    storesNothing: true,
+    params: () => z.strictObject({ app: paramNameSchema, name: z.string() }),
+    result: result<{ readonly text: string }>(),
+    run: async (call, { app, name }) => {
+      const text = await overwrittenText(call.node, app, name);
+      return text.ok ? { ok: true, value: { text: text.value } } : text;
+    },
+  }),
+  /** Runs the app's install command. */
+  '/apps/install/invoke': method({
+    role: 'admin',
+    params: appParams,
+    result: result<Scheduled>(),
+    run: (call, { app }) => ask(call, app, { what: 'install' }, scheduled),
+  }),
+  /** Writes the app's files again, and runs its commands. */
+  '/apps/run': method({
+    role: 'admin',
+    params: appParams,
+    result: result<Scheduled>(),
+    run: (call, { app }) => ask(call, app, { what: 'run' }, scheduled),
+  }),
+  /** Tries a failed change again now. */
+  '/apps/retry': method({
+    role: 'admin',
+    params: appParams,
+    result: result<Scheduled>(),
+    run: (call, { app }) => ask(call, app, { what: 'retry' }, scheduled),
+  }),
+  /** Stops the app's running command. */
+  '/apps/cancel': method({
+    role: 'admin',
+    storesNothing: true,
+    params: appParams,
+    result: result<Scheduled>(),
+    run: (call, { app }) => ask(call, app, { what: 'cancel' }, scheduled),
+  }),
+  /** Keeps changes away from the app. */
+  '/apps/hold': method({
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        app: paramNameSchema,
+        last_good: z.boolean().default(false),
+        for_ms: z.int().positive().max(holdMsMax).nullable().default(null),
+      }),
+    result: result<Scheduled>(),
+    run: (call, { app, last_good: lastGood, for_ms: forMs }) =>
+      ask(call, app, { what: 'hold', lastGood, forMs }, scheduled),
+  }),
+  /** Ends a hold. */
+  '/apps/resume': method({
+    role: 'admin',
+    params: appParams,
+    result: result<Scheduled>(),
+    run: (call, { app }) => ask(call, app, { what: 'resume' }, scheduled),
+  }),
+  /** Sets an app param on this node. */
+  '/apps/params/set': method({
+    role: 'admin',
+    params: () =>
+      z.strictObject({
+        app: paramNameSchema,
+        name: paramNameSchema,
+        value: z.string(),
+        accept: acceptOptions.accept,
+      }),
+    result: result<Scheduled & Warned>(),
+    run: async (call, { app, name, value, accept }) => {
+      // i[impl settings.empty-required]
+      const view = value === '' ? showApp(call.node, app) : null;
+      const isEmptied =
+        view?.ok && view.value.params.some((one) => one.name === name && one.required && one.value !== '');
+      const refused = isEmptied
+        ? unacceptedGuards({ accept }, [guarded('required-value', { name, by: app })])
+        : null;
+      return refused ?? ask(call, app, { what: 'set', name, value }, scheduled);
+    },
+  }),
+  /** Unsets an app param on this node. */
+  '/apps/params/unset': method({
+    role: 'admin',
+    params: () => z.strictObject({ app: paramNameSchema, name: paramNameSchema }),
+    result: result<Scheduled>(),
+    run: (call, { app, name }) => ask(call, app, { what: 'unset', name }, scheduled),
+  }),
+  /** Lets an app param follow a param. */
+  '/grove/map': method({
+    role: 'admin',
+    params: () =>
+      z.strictObject({ app: paramNameSchema, app_param: paramNameSchema, grove_param: followedNameSchema }),
+    result: result<Mapped>(),
+    run: (call, { app, app_param: appParam, grove_param: groveParam }) =>
+      ask(call, app, { what: 'map', appParam, groveParam }, mapped),
+  }),
+  /** Lets an app param stop following. */
+  '/grove/unmap': method({
+    role: 'admin',
+    params: () => z.strictObject({ app: paramNameSchema, app_param: paramNameSchema }),
+    result: result<Empty>(),
+    run: (call, { app, app_param: appParam }) => ask(call, app, { what: 'unmap', appParam }, []),
+  }),
+  /** The app params that follow a param, and their state. */
+  '/grove/mappings': method({
+    role: 'read',
+    paged: true,
+    params: () => noParams,
+    result: result<readonly MappingView[]>(),
+    run: (call) => listMappings(call.node),
+  }),
+};
 
 /** The fields with which an app settles a request. */
 type Settled = AppApplied & Mapped;
@@ -91,7 +267,7 @@ const scheduled = ['schedule', 'generation'] as const;
 const mapped = ['app', 'app_param', 'grove_param', 'applied', 'seq', 'schedule', 'generation'] as const;
 
 async function create<Field extends keyof Settled>(
-  call: MethodCall,
+  call: DeployCall,
   definition: AppDefinition,
   answered: readonly Field[],
   doubts: readonly string[],
@@ -106,7 +282,7 @@ async function create<Field extends keyof Settled>(
 
 // i[impl apps.system-local]
 /** Only a request with the local key has a user of the system. */
-function isSystemAppFromAfar({ actor }: MethodCall, { user }: AppDefinition): boolean {
+function isSystemAppFromAfar({ actor }: DeployCall, { user }: AppDefinition): boolean {
   return user !== undefined && actor.user === undefined;
 }
 
@@ -126,7 +302,7 @@ function unplacedDoubts(definition: AppDefinition): readonly string[] {
 
 /** Adds warnings about the parts of a definition that will probably not work as their author meant. */
 function withWarnings<Value extends object>(
-  call: MethodCall,
+  call: DeployCall,
   outcome: Result<Value, Refusal>,
   definition: AppDefinition,
   doubts: readonly string[],
@@ -134,7 +310,7 @@ function withWarnings<Value extends object>(
 ): Result<Value & Warned, Refusal> {
   const warnings = [
     ...more,
-    ...call.control.apps.doubts(definition),
+    ...(call.node.machine?.doubts(definition) ?? []),
     ...doubts,
     ...followDoubts(call, definition),
     ...misfits(call, definition).map(({ text }) => text),
@@ -145,8 +321,8 @@ function withWarnings<Value extends object>(
 
 // i[impl ctl.nearest-name]
 /** Names each followed param that seems misspelt. */
-function followDoubts({ control }: MethodCall, { follow = {} }: AppDefinition): readonly string[] {
-  const listed = control.params();
+function followDoubts({ node }: DeployCall, { follow = {} }: AppDefinition): readonly string[] {
+  const listed = ownParams(node);
   if (!listed.ok) return [];
   const names = [memberLabelName, ...listed.value.map(({ name }) => name)];
   return Object.entries(follow).flatMap(([appParam, groveParam]) => {
@@ -159,8 +335,8 @@ function followDoubts({ control }: MethodCall, { follow = {} }: AppDefinition): 
 
 // i[impl app.doubts]
 /** This node's values that the app cannot take, and the sections that take its `false` for a value. Secrets are not opened for this. */
-function misfits({ control }: MethodCall, definition: AppDefinition) {
-  const listed = control.params();
+function misfits({ node }: DeployCall, definition: AppDefinition) {
+  const listed = ownParams(node);
   const plain = listed.ok ? listed.value.filter(({ readers }) => readers === undefined) : [];
   const values = new Map(plain.map(({ name, kind, value }) => [name, { name, kind, value }]));
   const { problems } = resolveApp(definition, { values, label: null, openSecret: () => null });
@@ -174,11 +350,11 @@ function misfits({ control }: MethodCall, definition: AppDefinition) {
 // i[impl guards.harm]
 /** The misfits that the app's present definition does not have. */
 function refuseMisfits(
-  call: MethodCall,
+  call: DeployCall,
   definition: AppDefinition,
   accept?: readonly string[],
 ): Refused | null {
-  const present = call.control.apps.show(definition.name);
+  const present = showApp(call.node, definition.name);
   const known = present.ok ? misfits(call, present.value.definition) : [];
   const caused = misfits(call, definition).filter(
     ({ code, name }) => !known.some((one) => one.code === code && one.name === name),
@@ -202,12 +378,12 @@ function filesLeft(before: Result<AppView, Refusal>, { name, render }: AppDefini
 
 /** Asks the app, and keeps the named fields of its answer. They arrive as plain JSON, and get the contract's types here. */
 async function ask<Field extends keyof Settled>(
-  call: MethodCall,
+  call: DeployCall,
   app: string,
   wanted: AppAsk,
   answered: readonly Field[],
 ): Promise<Result<Pick<Settled, Field>, Refusal>> {
-  const outcome = await call.control.apps.ask(app, wanted, call.actor);
+  const outcome = await askApp(call.node, app, wanted, call.actor);
   if (!outcome.ok) return outcome;
   const fields = Object.entries(outcome.value).filter(([name]) => answered.some((field) => field === name));
   return { ok: true, value: Object.fromEntries(fields) as Pick<Settled, Field> };

@@ -1,9 +1,9 @@
-/** The types for operator requests about apps, and for the state of apps and mappings in the answers. */
+/** The state of apps and mappings in the answers. */
 
 import type { ValueSource } from '../../../operator/settings/types.ts';
 import type { AppHealth, FetchProgress } from '../../../protocol/index.ts';
-import type { Json, ParamKind, Refusal, RequestActor, Result } from '../../../protocol/types.ts';
-import type { AppAsk, AppDefinition } from '../rules/app-types.ts';
+import type { ParamKind, RequestActor } from '../../../protocol/types.ts';
+import type { AppDefinition } from '../rules/app-types.ts';
 
 /**
  * `retrying`: the last operation failed and will be retried. `held`: nothing is tried until an operator asks. `probation`:
@@ -158,24 +158,44 @@ export interface MappingView extends Partial<ValueSource> {
   readonly last_error: string | null;
 }
 
-export interface AppsControl {
-  /** Ascending by name. */
-  list(): readonly AppSummary[];
-  show(app: string): Result<AppView, Refusal>;
-  diff(app: string): Promise<Result<AppDifferenceView, Refusal>>;
-  preview(definition: AppDefinition): Promise<Result<AppPreviewView, Refusal>>;
-  /** Warnings about a definition that only this machine can give. */
-  doubts(definition: AppDefinition): readonly string[];
-  /** Newest first. */
-  overwritten(app: string): Promise<Result<readonly OverwrittenView[], Refusal>>;
-  /** Its text, without the values of secrets. */
-  overwrittenText(app: string, name: string): Promise<Result<string, Refusal>>;
-  /** Refuses with `not_found` when the node is in no grove. */
-  mappings(): Result<readonly MappingView[], Refusal>;
-  /** Resolves with the method's result and never rejects. Commands that it starts may still run. */
-  ask(
-    app: string,
-    ask: AppAsk,
-    actor: RequestActor,
-  ): Promise<Result<{ readonly [key: string]: Json }, Refusal>>;
+export interface Warned {
+  /** Parts of the definition that will probably not do what its author meant. */
+  readonly warnings?: readonly string[];
+}
+
+export interface Scheduled {
+  /** `accepted`: the app has begun to apply the change. */
+  readonly schedule: 'accepted' | 'not_scheduled';
+  readonly generation: number;
+}
+
+export interface AppCreated extends Warned {
+  readonly app: string;
+  readonly generation: number;
+}
+
+export interface AppApplied extends Scheduled, Warned {
+  readonly app: string;
+  readonly created: boolean;
+  /** The fields of the definition that changed. */
+  readonly changed: readonly string[];
+}
+
+export interface AppPreviewed extends AppPreviewView, Warned {}
+
+/** It also has the other fields of the app's definition, in the form that `/apps/create` takes. */
+export interface ShownApp extends Omit<AppView, 'definition'> {
+  readonly app: string;
+  /** Of an app that the grove assigned. */
+  readonly signed?: { readonly digest: string; readonly signer: string };
+}
+
+export interface Mapped extends Scheduled {
+  readonly app: string;
+  readonly app_param: string;
+  readonly grove_param: string;
+  /** The app param got a new value. */
+  readonly applied: boolean;
+  /** The version of that value; null while the node waits for the key of a secret. */
+  readonly seq: number | null;
 }

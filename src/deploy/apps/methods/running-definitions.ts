@@ -5,6 +5,11 @@ import type { Turns } from '../../../operator/turns.ts';
 import { definitionIn, groupedBy, paramOfApp, shortDigest, valueAt } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
 import { reportedDefinitions } from '../../releases/actors/reported-definitions.ts';
+import { reportedDefinitions } from '../../../../actors/index.ts';
+import type { Turns } from '../../../operator/turns.ts';
+import { definitionIn, groupedBy, paramOfApp, shortDigest, valueAt } from '../../../protocol/index.ts';
+import type { Payload } from '../../../protocol/types.ts';
+import type { DeployView } from '../../method.ts';
 import { releaseIndex } from '../../releases/methods/release-index.ts';
 import { definitionOutcome, troublesOf } from '../../rules.ts';
 import type { RunningRelease, SignedDefinition } from './fleet-results.ts';
@@ -22,7 +27,7 @@ const labelsMax = 3;
 
 // i[impl fleet.definitions]
 export async function readDefinitions(
-  parts: ControlSources,
+  parts: DeployView,
   current: Payload,
   apps: readonly CountedApp[],
   turns: Turns,

@@ -1,6 +1,5 @@
-/** Which signing keys the members trust, by their reports. The daemon implements it. */
+/** Which signing keys the members trust, by their reports. */
 import type { ShownSigners } from '../../../protocol/signers/reported-signers.ts';
-import type { Refusal, Result } from '../../../protocol/types.ts';
 
 export interface NewestSigners extends ShownSigners {
   /** Of all keys, whatever their order and names. */
@@ -26,11 +25,4 @@ export interface GroveSigners {
   readonly newest: NewestSigners | null;
   /** In the order of the states above. */
   readonly members: readonly MemberSigners[];
-}
-
-export interface SignersControl {
-  /** Refused on a node that does not lead. */
-  signers(): Result<GroveSigners, Refusal>;
-  /** This node's own machine trusts no signer. */
-  lacksSigners(): boolean;
 }

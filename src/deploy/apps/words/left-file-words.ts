@@ -1,7 +1,7 @@
 /** The leader's words for files that members still have although a signed definition has dropped them, and for their notices about files. */
 
-import type { RolloutSentence } from '../../../operator/index.ts';
 import { detailsOf, fewOf, noticeText } from '../../../protocol/index.ts';
+import type { RolloutSentence } from '../../rollouts/methods/results.ts';
 import type { JudgedMember } from '../../rules.ts';
 
 const sentencesMax = 5;

@@ -1,54 +1,113 @@
 /** `/grove/sources/…`: the upload of the files that signed apps carry. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Caller, namingTheLeader } from '../../../operator/change.ts';
+import * as z from 'zod';
+import { namingTheLeader } from '../../../operator/change.ts';
 import type { Refused } from '../../../operator/errors.ts';
-import { implement, type Method } from '../../../operator/method.ts';
+import { versionOf } from '../../../operator/grove-view.ts';
+import { uploadPiecesMax } from '../../../operator/limits.ts';
+import { result } from '../../../operator/method.ts';
+import { sha256Schema } from '../../../operator/params.ts';
+import type { Empty } from '../../../operator/results.ts';
 import { programFeatures, refusalOf } from '../../../protocol/index.ts';
-import { namedSources, readManifest, topDirectories } from '../../rules.ts';
+import type { DeployCaller } from '../../method.ts';
+import { method } from '../../method.ts';
+import { basesMax, manifestBytesMax, namedSources, readManifest, topDirectories } from '../../rules.ts';
+import type { UploadPage } from '../ports/source-uploads.ts';
 
-export const sourcesMethods = [
-  implement('/grove/sources/show', (call, { source, directories }) => {
-    const is_whole = call.control.uploads.holds(source);
-    const bytes = directories && is_whole ? call.control.uploads.read?.(source) : null;
-    const manifest = bytes && readManifest(bytes);
-    const listed = manifest?.ok && topDirectories(manifest.value.files.map(({ path }) => path));
-    return {
-      ok: true,
-      value: {
-        is_whole,
-        is_leader: refuseUnlessLeader(call) === null,
-        features: programFeatures,
-        ...(listed && { directories: [...listed] }),
-      },
-    };
-  }),
-  implement('/grove/sources/begin', async (call, { source, from, is_later_round }) => {
-    const begun =
-      refuseUnlessLeader(call) ?? (await call.control.uploads.begin(source, from, is_later_round));
-    const held = call.control.version();
-    if (!held.ok) return held;
-    if (begun.ok) return { ok: true, value: { ...begun.value, packing: { grove_id: held.value.grove_id } } };
-    if (begun.reason.details?.missing_bytes === undefined) return begun;
-    const is_named = namedSources(held.value).some(({ sha256 }) => sha256 === source.sha256);
-    return { ok: false, reason: { ...begun.reason, details: { ...begun.reason.details, is_named } } };
-  }),
-  implement('/grove/sources/put', async (call, { source, pieces }) => {
-    const refusal = refuseUnlessLeader(call);
-    if (refusal !== null) return refusal;
-    for (const { base64, ...place } of pieces) {
-      const put = call.control.uploads.put(source, { ...place, bytes: Buffer.from(base64, 'base64') });
-      if (!put.ok) return put;
-      // A short request can hold the deltas of many blocks.
-      if (place.packed !== undefined) await nextTurn();
-    }
-    return { ok: true, value: {} };
-  }),
-] satisfies Method[];
+const sourceParams = () =>
+  z.strictObject({
+    source: z.strictObject({ sha256: sha256Schema(), size: z.int().min(1).max(manifestBytesMax) }),
+  });
 
-function refuseUnlessLeader(call: Caller): Refused | null {
-  const held = call.control.version();
+const packedSchema = () =>
+  z.strictObject({ size: z.int().min(1), tag: z.int().min(0), bases: z.array(sha256Schema()).max(basesMax) });
+
+const piecesParams = () =>
+  sourceParams().extend({
+    pieces: z
+      .array(
+        z.strictObject({
+          sha256: sha256Schema(),
+          offset: z.int().min(0),
+          base64: z.string(),
+          packed: packedSchema().optional(),
+        }),
+      )
+      .max(uploadPiecesMax),
+  });
+
+export const filesMethods = {
+  /** Whether this node has all of a source, which is named by the hash and the size of its manifest. */
+  '/grove/sources/show': method({
+    role: 'read',
+    params: () => sourceParams().extend({ directories: z.boolean().optional() }),
+    result: result<{
+      /** On request: the directories at the top of the source. */
+      readonly directories?: readonly string[];
+      readonly is_whole: boolean;
+      readonly is_leader: boolean;
+      readonly features?: readonly string[];
+    }>(),
+    run: (call, { source, directories }) => {
+      const is_whole = call.node.system.uploads.holds(source);
+      const bytes = directories && is_whole ? call.node.system.uploads.read?.(source) : null;
+      const manifest = bytes && readManifest(bytes);
+      const listed = manifest?.ok && topDirectories(manifest.value.files.map(({ path }) => path));
+      return {
+        ok: true,
+        value: {
+          is_whole,
+          is_leader: refuseUnlessLeader(call) === null,
+          features: programFeatures,
+          ...(listed && { directories: [...listed] }),
+        },
+      };
+    },
+  }),
+  /** Begins or resumes the upload of a source: verifies a page of its objects, and lists those that the leader lacks. */
+  '/grove/sources/begin': method({
+    role: 'publish',
+    storesNothing: true,
+    params: () =>
+      sourceParams().extend({ from: z.int().min(0).default(0), is_later_round: z.boolean().optional() }),
+    result: result<UploadPage & { readonly packing: { readonly grove_id: string } }>(),
+    run: async (call, { source, from, is_later_round }) => {
+      const begun =
+        refuseUnlessLeader(call) ?? (await call.node.system.uploads.begin(source, from, is_later_round));
+      const held = versionOf(call.node);
+      if (!held.ok) return held;
+      if (begun.ok)
+        return { ok: true, value: { ...begun.value, packing: { grove_id: held.value.grove_id } } };
+      if (begun.reason.details?.missing_bytes === undefined) return begun;
+      const is_named = namedSources(held.value).some(({ sha256 }) => sha256 === source.sha256);
+      return { ok: false, reason: { ...begun.reason, details: { ...begun.reason.details, is_named } } };
+    },
+  }),
+  /** Takes pieces of lacking objects, those of one object in order. */
+  '/grove/sources/put': method({
+    role: 'publish',
+    storesNothing: true,
+    params: piecesParams,
+    result: result<Empty>(),
+    run: async (call, { source, pieces }) => {
+      const refusal = refuseUnlessLeader(call);
+      if (refusal !== null) return refusal;
+      for (const { base64, ...place } of pieces) {
+        const put = call.node.system.uploads.put(source, { ...place, bytes: Buffer.from(base64, 'base64') });
+        if (!put.ok) return put;
+        // A short request can hold the deltas of many blocks.
+        if (place.packed !== undefined) await nextTurn();
+      }
+      return { ok: true, value: {} };
+    },
+  }),
+};
+
+function refuseUnlessLeader(call: DeployCaller): Refused | null {
+  const held = versionOf(call.node);
   if (!held.ok) return held;
   const { leader_fp } = held.value;
-  if (leader_fp === call.control.ownFingerprint) return null;
+  if (leader_fp === call.node.ownFingerprint) return null;
   return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', leader_fp).reason) };
 }

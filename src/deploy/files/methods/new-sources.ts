@@ -5,12 +5,14 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Refused, refuse } from '../../../operator/errors.ts';
-import type { NodeControl } from '../../../operator/served-node.ts';
+import { versionOf } from '../../../operator/grove-view.ts';
 import { definitionIn, plainValue } from '../../../protocol/index.ts';
 import type { Change } from '../../../protocol/types.ts';
 import { releaseTitle } from '../../../text/index.ts';
 import { assignedDefinition } from '../../apps/index.ts';
+import type { DeployNode } from '../../method.ts';
 import type { FetchOutcome } from '../../ports.ts';
+import { releasesOf } from '../../releases/methods/releases.ts';
 import { namedSources, type ObjectRef, sourcesInText } from '../../rules.ts';
 
 interface NewSource {
@@ -32,13 +34,13 @@ const fetchWaitMs = 20_000;
 const fetchLookMs = 100;
 
 /** Empty on a node that does not lead, whose refusal names the leader. */
-export function newSources(control: NodeControl, change: Change): readonly NewSource[] {
+export function newSources(node: DeployNode, change: Change): readonly NewSource[] {
   const values = ((change.kind === 'settings' && change.set) || []).flatMap(({ kind, value }) =>
     kind === 'app' && sourcesInText(value).length > 0 ? [plainValue(kind, value)] : [],
   );
   if (values.length === 0) return [];
-  const held = control.version();
-  if (!held.ok || held.value.leader_fp !== control.ownFingerprint) return [];
+  const held = versionOf(node);
+  if (!held.ok || held.value.leader_fp !== node.ownFingerprint) return [];
   const named = new Set(namedSources(held.value).map(({ sha256 }) => sha256));
   return [...new Set(values)].flatMap((value) => {
     const file = assignedDefinition(value);
@@ -53,32 +55,32 @@ export function newSources(control: NodeControl, change: Change): readonly NewSo
 // i[impl sources.before-signing]
 /** Null when the leader has flushed all of them; in a dry run, when it could. */
 export async function secureSources(
-  control: NodeControl,
+  node: DeployNode,
   introduced: readonly NewSource[],
   { dry_run = false, will_upload = [] }: SourceOptions,
   isGoingBack: boolean,
 ): Promise<Refused | null> {
   const lacking = introduced.filter(
-    ({ source }) => !(dry_run && will_upload.includes(source.sha256)) && !control.uploads.holds(source),
+    ({ source }) => !(dry_run && will_upload.includes(source.sha256)) && !node.system.uploads.holds(source),
   );
   // i[impl sources.fetched-back]
   // A backup has no sources, but members keep those of their previous release.
   const outcomes = await Promise.all(
-    lacking.map(({ source }) => (isGoingBack ? awaitFetch(control, source) : 'failed')),
+    lacking.map(({ source }) => (isGoingBack ? awaitFetch(node, source) : 'failed')),
   );
   const absent = lacking.filter((_, index) => outcomes[index] === 'failed');
-  if (absent.length > 0) return refuseLacking(control, absent);
+  if (absent.length > 0) return refuseLacking(node, absent);
   if (outcomes.includes('fetching')) {
     const message =
       'the leader is still fetching the files of the earlier release from its members: try again';
     return refuse('operation_in_progress', message, { is_fetching: true });
   }
   if (dry_run) return null;
-  const kept = await Promise.all(introduced.map(({ source }) => control.uploads.keep(source)));
+  const kept = await Promise.all(introduced.map(({ source }) => node.system.uploads.keep(source)));
   return kept.find((outcome) => !outcome.ok) ?? null;
 }
 
-async function awaitFetch({ uploads }: NodeControl, source: ObjectRef): Promise<FetchOutcome> {
+async function awaitFetch({ system: { uploads } }: DeployNode, source: ObjectRef): Promise<FetchOutcome> {
   for (let waitedMs = 0; waitedMs < fetchWaitMs; waitedMs += fetchLookMs) {
     const outcome = uploads.fetch(source);
     if (outcome !== 'fetching') return outcome;
@@ -87,10 +89,10 @@ async function awaitFetch({ uploads }: NodeControl, source: ObjectRef): Promise<
   return 'fetching';
 }
 
-async function refuseLacking(control: NodeControl, lacking: readonly NewSource[]): Promise<Refused> {
+async function refuseLacking(node: DeployNode, lacking: readonly NewSource[]): Promise<Refused> {
   const names: string[] = [];
   for (const { app, digest, path } of lacking.slice(0, shownMax)) {
-    const release = (await control.releases(app)).find((one) => one.digest === digest);
+    const release = (await releasesOf(node, app)).find((one) => one.digest === digest);
     names.push(`the source ${path} of ${app}${release ? ` in ${releaseTitle(release)}` : ''}`);
   }
   const more = lacking.length > shownMax ? ` and ${lacking.length - shownMax} more` : '';

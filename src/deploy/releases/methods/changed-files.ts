@@ -1,21 +1,21 @@
 /** Names the carried files that a change of an app's release changes. The definitions have only the hashes of their lists. */
 
-import type { Caller } from '../../../operator/change.ts';
-import type { ListedChange } from '../../../operator/results.ts';
 import { comparedValue } from '../../../protocol/index.ts';
 import type { HistoryChange } from '../../../protocol/types.ts';
+import type { DeployCaller } from '../../method.ts';
 import { fileChangeLines, fileChanges, type ObjectRef, pinsIn, readManifest } from '../../rules.ts';
+import type { ListedChange } from './results.ts';
 
 // i[impl release.changed-files]
 /** Adds nothing where the leader lacks a list, and for the role `read`, which learns the names of carried files nowhere else. */
-export function withChangedFiles({ control, role }: Caller, change: HistoryChange): ListedChange {
+export function withChangedFiles({ node, role }: DeployCaller, change: HistoryChange): ListedChange {
   if (change.change !== 'param-set' || role === 'read') return change;
   const [before, after] = [change.old_value, change.new_value].map(
     (value) => new Map(pinsIn(comparedValue(value ?? '')).map((pin) => [pin.path.trim(), pin])),
   );
   const manifestOf = (pin: ObjectRef | undefined) => {
     if (pin === undefined) return { kind: 'directory', files: [] } as const;
-    const read = readManifest(control.uploads.read?.(pin) ?? new Uint8Array());
+    const read = readManifest(node.system.uploads.read?.(pin) ?? new Uint8Array());
     return read.ok ? read.value : null;
   };
   const file_lines: string[] = [];

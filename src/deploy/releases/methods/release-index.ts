@@ -6,7 +6,6 @@
  */
 import { allHeads } from '../../../../actors/index.ts';
 import { keyOf, StoreCache } from '../../../operator/history-cache.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
 import { turnsOn } from '../../../operator/turns.ts';
 import type { GroveStore, VersionHead } from '../../../ports/index.ts';
 import {
@@ -20,6 +19,7 @@ import {
   utf8Bytes,
 } from '../../../protocol/index.ts';
 import type { SignedDefinition } from '../../apps/methods/fleet-results.ts';
+import type { DeployView } from '../../method.ts';
 import type { ReleaseName } from '../../rules.ts';
 import { appChangesAt } from '../actors/app-changes-at.ts';
 import { originOf } from '../actors/release-record.ts';
@@ -50,7 +50,7 @@ const summaries = new StoreCache<VersionSummary>();
 const indexes = new WeakMap<GroveStore, { readonly key: string; readonly index: ReleaseIndex }>();
 
 // i[impl release.name]
-export async function releaseIndex({ store, system, clock }: ControlSources): Promise<ReleaseIndex> {
+export async function releaseIndex({ store, system, clock }: DeployView): Promise<ReleaseIndex> {
   const [key, last] = [system.standing?.version.hash ?? '', indexes.get(store)];
   if (last?.key === key) return last.index;
   // The newest event may still wait to be written with others.

@@ -6,12 +6,14 @@
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
 
-import { type Caller, namingTheLeader } from '../../../operator/change.ts';
-import type { ParamsOf } from '../../../operator/contract/methods.ts';
+import { verdictsOf } from '../../../../actors/index.ts';
+import { namingTheLeader } from '../../../operator/change.ts';
 import { type Refused, refuse } from '../../../operator/errors.ts';
-import type { HistoryEntry, NodeControl } from '../../../operator/served-node.ts';
+import { versionOf } from '../../../operator/grove-view.ts';
+import type { ParsedBy } from '../../../operator/method.ts';
+import { historyOf } from '../../../operator/read-history.ts';
+import type { HistoryEntry } from '../../../operator/results.ts';
 import { Names } from '../../../operator/settings/names.ts';
-import type { Published, Undone } from '../../../operator/settings/types.ts';
 import {
   byPlace,
   describePlace,
@@ -28,16 +30,20 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, SettingsEdit } from '../../../protocol/types.ts';
 import { spanText } from '../../../text/index.ts';
+import type { DeployCaller, DeployNode, DeployView } from '../../method.ts';
 import { editGroups } from '../../rollouts/methods/publish/groups.ts';
+import type { undoParams } from '../../rollouts/methods/publish/params.ts';
 import { publishChange } from '../../rollouts/methods/publish/publish.ts';
 import { renameGroup } from '../../rollouts/methods/publish/rename-group.ts';
-import { renameBetween } from '../../rules.ts';
+import type { Published, Undone } from '../../rollouts/methods/publish/results.ts';
+import { effectReader } from '../../rollouts/methods/version-effects.ts';
+import { likelyCause, renameBetween } from '../../rules.ts';
 import { publishWayBack } from './followed-values.ts';
 import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
 import { refuseSplitPair } from './revert-warnings.ts';
 import { refuseFailedReleases } from './rollback.ts';
 
-type UndoRequest = ParamsOf<'/grove/undo'>;
+type UndoRequest = ParsedBy<typeof undoParams>;
 type Outcome = Promise<Result<Published, Refusal>>;
 
 interface ThreeVersions {
@@ -50,17 +56,20 @@ interface ThreeVersions {
 const recentMax = 20;
 
 // i[impl settings.undo]
-export async function undoVersion(call: Caller, request: UndoRequest): Promise<Result<Undone, Refusal>> {
-  const { control } = call;
-  const held = control.version();
+export async function undoVersion(
+  call: DeployCaller,
+  request: UndoRequest,
+): Promise<Result<Undone, Refusal>> {
+  const { node } = call;
+  const held = versionOf(node);
   if (!held.ok) return held;
   const { leader_fp } = held.value;
-  if (leader_fp !== control.ownFingerprint)
+  if (leader_fp !== node.ownFingerprint)
     return {
       ok: false,
       reason: namingTheLeader(call, refusalOf('not-leader', leader_fp).reason),
     };
-  const seq = await meantVersion(control, held.value, request);
+  const seq = await meantVersion(node, held.value, request);
   if (!seq.ok) return seq;
   // Publishes only on top of the compared version, so that a simultaneous change is not half undone.
   const options = {
@@ -76,21 +85,21 @@ export async function undoVersion(call: Caller, request: UndoRequest): Promise<R
 }
 
 async function meantVersion(
-  control: NodeControl,
+  node: DeployNode,
   held: Payload,
   { seq, failed_on }: UndoRequest,
 ): Promise<Result<number, Refusal>> {
   if (failed_on === undefined) {
     if (seq !== undefined) return { ok: true, value: seq };
     const newest =
-      (await entriesOf(control, recentMax)).find(mayBeMeant) ??
-      (await entriesOf(control, historyVersionsMax)).find(mayBeMeant);
+      (await entriesOf(node, recentMax)).find(mayBeMeant) ??
+      (await entriesOf(node, historyVersionsMax)).find(mayBeMeant);
     return { ok: true, value: newest?.seq ?? held.seq };
   }
   if (seq !== undefined) return refuseField('failed_on', 'not together with seq');
   const member = new Names(held).member(failed_on);
   if (!member.ok) return member;
-  const failed = await control.changes.failedOn(member.value);
+  const failed = await failedOn(node, member.value);
   return failed === null
     ? refuse('not_found', 'no stored change is known to fail on this member')
     : { ok: true, value: failed };
@@ -120,24 +129,24 @@ function isByPerson({ actor, changes, leader, retry }: HistoryEntry): boolean {
 
 const ownSteps: readonly string[] = ['trial-asked', 'trial-widened', 'trial-aborted'];
 
-async function undo(call: Caller, held: Payload, seq: number, options: UndoRequest): Outcome {
-  const { control } = call;
-  const after = control.version(seq);
+async function undo(call: DeployCaller, held: Payload, seq: number, options: UndoRequest): Outcome {
+  const { node } = call;
+  const after = versionOf(node, seq);
   if (!after.ok) return after;
-  const [entry, previous] = await entriesOf(control, recentMax, seq + 1);
+  const [entry, previous] = await entriesOf(node, recentMax, seq + 1);
   if (entry === undefined || previous === undefined)
     return refuse(
       'not_found',
       `version ${seq} is the first that this node has, so there is nothing to go back to: publish the values that you want with \`set\` or \`apply\``,
     );
-  const before = control.version(previous.seq);
+  const before = versionOf(node, previous.seq);
   if (!before.ok) return before;
   const isAfterGap = followsGap(entry, previous);
   const trial = trialOf(entry, isAfterGap);
   if (trial !== undefined) return undoTrial(call, held, trial, options);
   if (isAfterGap) return refuseGap(held, seq, previous);
   if (!changesSettings(entry)) {
-    const recent = await entriesOf(control, recentMax);
+    const recent = await entriesOf(node, recentMax);
     const last = recent.find(changesSettings);
     const hint =
       last === undefined || followsGap(last, recent[recent.indexOf(last) + 1])
@@ -182,10 +191,10 @@ function changesSettings({ changes }: HistoryEntry): boolean {
 }
 
 /** Every step of a trial stands for the tried change. */
-async function undoTrial(call: Caller, held: Payload, id: number, options: UndoRequest): Outcome {
+async function undoTrial(call: DeployCaller, held: Payload, id: number, options: UndoRequest): Outcome {
   if (held.trial?.id === id || held.displaced?.id === id)
     return publishChange(call, { kind: 'trial', id, step: 'abort' }, options);
-  const promotion = (await entriesOf(call.control, historyVersionsMax)).find(
+  const promotion = (await entriesOf(call.node, historyVersionsMax)).find(
     (entry) =>
       changesSettings(entry) &&
       entry.changes.some((change) => change.change === 'trial-promoted' && change.trial === id),
@@ -202,17 +211,15 @@ function nothingToUndo(why: string): Refused {
   );
 }
 
-async function undoSettings(call: Caller, versions: ThreeVersions, options: UndoRequest): Outcome {
-  const { control } = call;
+async function undoSettings(call: DeployCaller, versions: ThreeVersions, options: UndoRequest): Outcome {
+  const { node } = call;
   const { before, after, held } = versions;
   const [whole, since] = [versionsOf(before, held), versionsOf(after, held)];
   const keyNow = ({ name, on }: Place) =>
     placeKey(placeOf({ name, on: since.successors.get(on ?? '') ?? on }));
-  const changed = new Set(
-    differencesOf(control, versionsOf(before, after)).map(({ place }) => keyNow(place)),
-  );
-  const changedAgain = new Set(differencesOf(control, since).map(({ place }) => placeKey(place)));
-  const all = differencesOf(control, whole);
+  const changed = new Set(differencesOf(node, versionsOf(before, after)).map(({ place }) => keyNow(place)));
+  const changedAgain = new Set(differencesOf(node, since).map(({ place }) => placeKey(place)));
+  const all = differencesOf(node, whole);
   const open = all.filter(({ place }) => changed.has(placeKey(place)));
   const taken = open.filter(({ place }) => !changedAgain.has(placeKey(place)));
   const left = [
@@ -225,7 +232,7 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
   const secretValues: string[] = [];
   for (const { place, was } of taken) {
     if (!isSecret(was)) continue;
-    const text = control.openSecret(before, was);
+    const text = node.system.openSecret(before, was);
     // Half an undo could put a certificate back without its key.
     if (text === null)
       return refuse(
@@ -245,8 +252,8 @@ async function undoSettings(call: Caller, versions: ThreeVersions, options: Undo
     );
   const staying = all.filter((difference) => !taken.includes(difference));
   const objections = [
-    ...(await refuseFailedReleases(control, held, values.set, options)),
-    refuseSplitPair(control, { earlier: before, held }, values.set, staying),
+    ...(await refuseFailedReleases(node, held, values.set, options)),
+    refuseSplitPair(node, { earlier: before, held }, values.set, staying),
   ];
   const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues, objections };
   const published = await publishWayBack(
@@ -308,10 +315,18 @@ function undoGroups(
 
 /** Newest first, without the versions that were set aside. */
 async function entriesOf(
-  control: NodeControl,
+  node: DeployNode,
   limit: number,
   beforeSeq?: number,
 ): Promise<readonly HistoryEntry[]> {
-  const history = await control.history({ limit, ...(beforeSeq !== undefined && { beforeSeq }) });
+  const history = await historyOf(node, { limit, ...(beforeSeq !== undefined && { beforeSeq }) });
   return history.ok ? history.value.filter(({ set_aside_by }) => set_aside_by === undefined) : [];
+}
+
+/** The version with the change that fails on this member; null when no stored version is to blame. */
+export function failedOn({ system, clock, store }: DeployView, fingerprint: string): number | null {
+  const verdicts = verdictsOf(system, clock);
+  const member = verdicts?.members.find(({ fp }) => fp === fingerprint);
+  const cause = verdicts && member && likelyCause(member, verdicts.wanted, effectReader(store));
+  return cause?.seq ?? null;
 }

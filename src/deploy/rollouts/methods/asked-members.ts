@@ -1,7 +1,6 @@
 /** Finds the members that a request to retry, restart or resume is for, from their reports. */
 
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
 import {
   askedBy,
   changedNames,
@@ -12,6 +11,7 @@ import {
   refusalOf,
 } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result, RetryScope } from '../../../protocol/types.ts';
+import type { DeployView } from '../../method.ts';
 import {
   failureCodes,
   hasUndoneParam,
@@ -24,14 +24,19 @@ import {
 } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
 import type { ChangeControl, RestartedMembers, RetriedMembers } from './change-results.ts';
+import type { RestartedMembers, ResumedMembers, RetriedMembers } from './change-results.ts';
 import { awaitFirstReports } from './first-reports.ts';
 
-type Sources = Pick<ControlSources, 'system' | 'clock'>;
+type Sources = Pick<DeployView, 'system' | 'clock'>;
 
 /** A member's report of an undo takes a few seconds to reach the leader. */
 const undoReportedWithinMs = 5_000;
 const lookEveryMs = 250;
 
+/**
+ * For a param: only members that have undone its value, and had that value in `before` already. That may wait five seconds for
+ * members that are just applying it.
+ */
 export async function retriedMembers(
   parts: Sources,
   scope: RetryScope,
@@ -59,7 +64,7 @@ export async function retriedMembers(
 }
 
 export async function restartedMembers(
-  parts: ControlSources,
+  parts: DeployView,
   scope: RetryScope,
 ): Promise<Result<RestartedMembers, Refusal>> {
   const members = await membersWithApp(parts, scope);
@@ -68,9 +73,9 @@ export async function restartedMembers(
 }
 
 export async function resumedMembers(
-  parts: ControlSources,
+  parts: DeployView,
   scope: RetryScope,
-): ReturnType<ChangeControl['resumed']> {
+): Promise<Result<ResumedMembers & Pick<RetryScope, 'clocks'>, Refusal>> {
   const members = await membersWithApp(parts, scope);
   if (!members.ok) return members;
   const isOlder = ({ fp, evidence: { heard } }: JudgedMember) =>
@@ -102,7 +107,7 @@ function clocksOf({ system }: Sources, members: readonly JudgedMember[]): Pick<R
 }
 
 async function membersWithApp(
-  parts: ControlSources,
+  parts: DeployView,
   scope: RetryScope,
 ): Promise<Result<readonly JudgedMember[], Refusal>> {
   const { standing } = parts.system;

@@ -1,10 +1,4 @@
-/** What the members' reports and the history say about single changes. The daemon implements it. */
-
-import type { HistoryChange, Payload, Place, Refusal, Result, RetryScope } from '../../../protocol/types.ts';
-import type { Finding } from '../../apps/rules/index.ts';
-import type { FailedInForce } from '../../releases/actors/failed-values.ts';
-import type { ChangeProgress } from '../rules/change-progress.ts';
-import type { Concern } from '../rules/concerned-members.ts';
+/** What the members' reports and the history say about single changes. */
 
 export interface UnfollowedName {
   readonly name: string;
@@ -50,41 +44,4 @@ export interface ResumedMembers extends RestartedMembers {
   readonly skipped: Named;
   /** Their release is too old for the request. */
   readonly unable: Named;
-}
-
-export interface ChangeControl {
-  /**
-   * For a param: only members that have undone its value, and had that value in `before` already. That may wait five seconds for
-   * members that are just applying it.
-   */
-  retried(scope: RetryScope, before?: Payload): Promise<RetriedMembers>;
-  /** Refused on a node that does not lead. */
-  restarted(scope: RetryScope): Promise<Result<RestartedMembers, Refusal>>;
-  resumed(scope: RetryScope): Promise<Result<ResumedMembers & Pick<RetryScope, 'clocks'>, Refusal>>;
-  /** Whom these changes concern. Empty on a member, and while no app follows anything. */
-  concerns(before: Payload, after: Payload, changes: readonly HistoryChange[]): readonly Concern[];
-  /** How the change of this version stands. With `places`: the last change of one of these values up to that version. */
-  progress(seq: number, places?: readonly Place[]): Promise<Result<ChangeProgress, Refusal>>;
-  /** Those of the names that no app is known to follow. Empty on a member, and while no app follows anything. */
-  unfollowed(names: readonly string[]): readonly UnfollowedName[];
-  /** The apps that follow these params, of those whose definitions this node has. */
-  takers(payload: Payload, names: ReadonlySet<string>): readonly ParamTaker[];
-  /** A warning for each of these params that is empty in `payload` for a member that requires it. */
-  emptyRequired(payload: Payload, names: readonly string[]): readonly string[];
-  /** Whether an app of this member requires the param, by its last report. */
-  requires(fingerprint: string, name: string): boolean;
-  /** Notes for the operator: the members whose rollback will wait for a maintenance window, and how to skip the wait. */
-  windowNotes(before: Payload, after: Payload): readonly string[];
-  /** The params that the apps of this member, or of any, have as their window. */
-  reportedWindows(fingerprint?: string): readonly string[];
-  /** The local apps of members for which one of these params is a window that cannot be read, or a secret that windows split. */
-  windowFindings(payload: Payload, names: readonly string[]): readonly Finding[];
-  /** The failed releases that members will run again, because one of `names`, or else of all params, changes for them. */
-  repeatedFailures(before: Payload, after: Payload, names?: ReadonlySet<string>): readonly Finding[];
-  /** The values that `after` puts in force, and that have failed outside trials and run nowhere. */
-  failedInForce(before: Payload, after: Payload): readonly Pick<FailedInForce, 'name' | 'members'>[];
-  /** The version with the change that fails on this member; null when no stored version is to blame. */
-  failedOn(fingerprint: string): Promise<number | null>;
-  /** The labels and the fingerprints of revoked members. */
-  revokedNames(): Promise<readonly string[]>;
 }

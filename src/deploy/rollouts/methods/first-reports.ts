@@ -1,7 +1,7 @@
 /** Waits for the first reports of members that have just linked. */
 
 import { connectedPeers, knownReports } from '../../../operator/grove-view.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
+import type { DeployView } from '../../method.ts';
 import type { JudgedMember } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
 
@@ -9,7 +9,7 @@ const firstReportWithinMs = 3_000;
 const lookEveryMs = 50;
 
 /** A script can name a member before the report that follows its join has arrived. Returns the linked members that still have none. */
-export async function awaitFirstReports(parts: ControlSources): Promise<readonly JudgedMember[]> {
+export async function awaitFirstReports(parts: DeployView): Promise<readonly JudgedMember[]> {
   let unreported = linkedWithoutReport(parts);
   for (let waitedMs = 0; unreported.length > 0 && waitedMs < firstReportWithinMs; waitedMs += lookEveryMs) {
     await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
@@ -19,7 +19,7 @@ export async function awaitFirstReports(parts: ControlSources): Promise<readonly
 }
 
 /** Judging all members takes time, and nearly always every linked member has reported. */
-function linkedWithoutReport(parts: ControlSources): readonly JudgedMember[] {
+function linkedWithoutReport(parts: DeployView): readonly JudgedMember[] {
   const { known } = knownReports(parts);
   if ([...connectedPeers(parts).keys()].every((fingerprint) => known.get(fingerprint) !== undefined))
     return [];

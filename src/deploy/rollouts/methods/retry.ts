@@ -1,16 +1,11 @@
 /** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` and `apps resume` travel the same way. */
 
-import { type Caller, change, namingTheLeader, numbered } from '../../../operator/change.ts';
-import type { ParamsOf } from '../../../operator/contract/methods.ts';
+import type { ChangeOptions } from '../../../operator/change.ts';
+import { change, namingTheLeader, numbered } from '../../../operator/change.ts';
 import { type Refused, refuse } from '../../../operator/errors.ts';
+import { versionOf } from '../../../operator/grove-view.ts';
 import { Names } from '../../../operator/settings/names.ts';
-import type {
-  NamedMember,
-  Published,
-  Restarted,
-  Resumed,
-  Retried,
-} from '../../../operator/settings/types.ts';
+import type { NamedMember } from '../../../operator/settings/types.ts';
 import {
   allValues,
   describeRetry,
@@ -21,23 +16,33 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, RetryScope, Value } from '../../../protocol/types.ts';
 import { didYouMean, naturalOrder } from '../../../text/index.ts';
+import { readFleet } from '../../apps/methods/read-fleet.ts';
+import type { DeployCaller } from '../../method.ts';
+import { restartedMembers, resumedMembers, retriedMembers } from './asked-members.ts';
 import type { RestartedMembers, RetriedMembers } from './change-results.ts';
 import { someOf } from './publish/change-effects.ts';
 import { type PublishOptions, withNotes } from './publish/publish.ts';
+import type { Published, Restarted, Resumed, Retried } from './publish/results.ts';
+
+type AppRequest = ChangeOptions & { readonly app: string; readonly on: string };
 
 // i[impl settings.retry]
 /** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
 export async function retryApps(
-  call: Caller,
-  { app, on, ...options }: ParamsOf<'/grove/retry'>,
+  call: DeployCaller,
+  {
+    app,
+    on,
+    ...options
+  }: ChangeOptions & { readonly app?: string | undefined; readonly on?: string | undefined },
 ): Promise<Result<Retried, Refusal>> {
-  const held = call.control.version();
+  const held = versionOf(call.node);
   if (!held.ok) return held;
   const level = new Names(held.value).level(on);
   if (!level.ok) return level;
   const unknown = app === undefined ? null : await unknownApp(call, app);
   const scope = { ...(app !== undefined && { app }), ...level.value };
-  const members = await call.control.changes.retried(scope);
+  const members = await retriedMembers(call.node, scope);
   return publishRetry(call, held.value, scope, members, options, [
     unknown && guarded('unknown-app', unknown),
   ]);
@@ -46,15 +51,15 @@ export async function retryApps(
 // i[impl settings.restart]
 /** Publishes the request also for members whose app does not work by their last report: each member decides. */
 export async function restartApp(
-  call: Caller,
-  { app, on, ...options }: ParamsOf<'/grove/restart'>,
+  call: DeployCaller,
+  { app, on, ...options }: AppRequest,
 ): Promise<Result<Restarted, Refusal>> {
-  const held = call.control.version();
+  const held = versionOf(call.node);
   if (!held.ok) return held;
   const level = new Names(held.value).level(on);
   if (!level.ok) return level;
   const scope = { app, ...level.value, restart: true as const };
-  const members = await call.control.changes.restarted(scope);
+  const members = await restartedMembers(call.node, scope);
   if (!members.ok) return { ok: false, reason: namingTheLeader(call, members.reason) };
   const { skipped, off = [] } = members.value;
   const published = await publishForApp(call, { app, on }, scope, members.value, options);
@@ -80,15 +85,15 @@ export async function restartApp(
 // i[impl settings.resume]
 /** Publishes the request also for members whose last report shows no hold, because that report may be outdated. */
 export async function resumeApp(
-  call: Caller,
-  { app, on, ...options }: ParamsOf<'/grove/resume'>,
+  call: DeployCaller,
+  { app, on, ...options }: AppRequest,
 ): Promise<Result<Resumed, Refusal>> {
-  const held = call.control.version();
+  const held = versionOf(call.node);
   if (!held.ok) return held;
   const level = new Names(held.value).level(on);
   if (!level.ok) return level;
   const scope = { app, ...level.value, resume: true as const };
-  const found = await call.control.changes.resumed(scope);
+  const found = await resumedMembers(call.node, scope);
   if (!found.ok) return { ok: false, reason: namingTheLeader(call, found.reason) };
   const { clocks, ...members } = found.value;
   const published = await publishForApp(
@@ -117,7 +122,7 @@ export async function resumeApp(
 
 /** `named`: the app and the place, as the operator gave them. */
 async function publishForApp(
-  call: Caller,
+  call: DeployCaller,
   named: { readonly app: string; readonly on: string },
   scope: RetryScope,
   { asked, skipped, unable }: RestartedMembers,
@@ -137,14 +142,17 @@ async function publishForApp(
 }
 
 /** For a request that only reads, and so has no guard to accept. */
-export async function refuseUnknownApp(call: Caller, app: string): Promise<Refused | null> {
+export async function refuseUnknownApp(call: DeployCaller, app: string): Promise<Refused | null> {
   const unknown = await unknownApp(call, app);
   return unknown && refuse('not_found', guardTable['unknown-app'].words(unknown).text);
 }
 
 /** Finds a mistyped name. Any name passes while a member's list is incomplete, or a refused definition may have that name. */
-async function unknownApp({ control }: Caller, app: string): Promise<{ app: string; hint: string } | null> {
-  const fleet = await control.fleet.apps({ members_limit: 0, members_offset: 0 }, false);
+async function unknownApp(
+  { node }: DeployCaller,
+  app: string,
+): Promise<{ app: string; hint: string } | null> {
+  const fleet = await readFleet(node, { members_limit: 0, members_offset: 0 }, false);
   if (fleet?.ok !== true) return null;
   const { apps, gaps } = fleet.value;
   const mayExist = apps.some((one) => one.app === app || 'refused' in one.states);
@@ -159,7 +167,7 @@ async function unknownApp({ control }: Caller, app: string): Promise<{ app: stri
  * changed nothing, or when it gave a group or a member the value that they got from another level.
  */
 export async function retryValue(
-  call: Caller,
+  call: DeployCaller,
   held: Payload,
   place: Place | Value,
   set: Published,
@@ -170,7 +178,7 @@ export async function retryValue(
   const isUnchanged = set.changes.length === 0;
   if (!isUnchanged && !(set.seq > held.seq && isOnOtherLevel(place, held))) return answer;
   const scope = { param: name, ...(on !== undefined && { on }) };
-  const members = await call.control.changes.retried(scope, held);
+  const members = await retriedMembers(call.node, scope, held);
   const { failing } = members;
   // A hold may have ended since the member's report, so the member decides.
   if (failing.length + members.held.length === 0 || options.dry_run === true) {
@@ -191,7 +199,7 @@ function isOnOtherLevel(place: Place | Value, held: Payload): boolean {
 }
 
 async function publishRetry(
-  call: Caller,
+  call: DeployCaller,
   held: Payload,
   scope: RetryScope,
   members: RetriedMembers,

@@ -1,9 +1,7 @@
 /** The sentences that `status` and the page begin with: of the whole grove on the leader, and of itself on a member. */
 import type { Standing } from '../../../../machines/events.ts';
-import { futurePayload } from '../../../daemon/problems/future-payload.ts';
+import { futurePayload } from '../../../operator/future-payload.ts';
 import { connectedPeers, knownLinks, knownReports, stateOf } from '../../../operator/grove-view.ts';
-import type { MemberStanding, RolloutSentence } from '../../../operator/index.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
 import {
   ctlStep,
   isLater,
@@ -15,7 +13,9 @@ import {
   type Wording,
 } from '../../../protocol/index.ts';
 import { spanText } from '../../../text/index.ts';
+import type { DeployView } from '../../method.ts';
 import { blamesAny } from '../../rules.ts';
+import type { MemberStanding, RolloutSentence } from './results.ts';
 
 /** Largest number of members with a sentence of their own. The others are only counted. */
 const sentencesMax = 10;
@@ -106,7 +106,7 @@ function stepsOf({ next, actions = [] }: NextSteps): NextSteps {
 
 /** A node that does not lead. `say` gives the text for a time of the monotonic clock. */
 export interface MemberScene {
-  readonly parts: ControlSources;
+  readonly parts: DeployView;
   readonly standing: Standing;
   readonly say: (atMs: number) => string;
 }
@@ -193,10 +193,7 @@ export function ownSentence({ parts, standing }: MemberScene, own: MemberStandin
   };
 }
 
-export function leaderHeardMs(
-  parts: Pick<ControlSources, 'system' | 'clock'>,
-  leader: string,
-): number | null {
+export function leaderHeardMs(parts: Pick<DeployView, 'system' | 'clock'>, leader: string): number | null {
   if (connectedPeers(parts).has(leader)) return parts.clock.monotonicMs();
   return knownReports(parts).known.get(leader)?.heardMs ?? null;
 }

@@ -7,9 +7,7 @@ import { whenStoreFails } from '../../../../actors/index.ts';
 import { lastRemovedNote } from '../../../../actors/payloads/commit.ts';
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import { labelAt, receivedMsOf } from '../../../operator/history-cache.ts';
-import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from '../../../operator/index.ts';
 import { nodeFailed } from '../../../operator/node-failed.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
 import {
   type AppTrouble,
   ctlStep,
@@ -26,6 +24,7 @@ import {
 import type { Payload } from '../../../protocol/types.ts';
 import { momentText } from '../../../text/index.ts';
 import { leftFileSentences, lostJournalSentences } from '../../apps/words/left-file-words.ts';
+import type { DeployView } from '../../method.ts';
 import {
   appObstacle,
   blamesAny,
@@ -53,6 +52,7 @@ import {
   stepBack,
 } from '../words/member-words.ts';
 import { wantsSecret } from './followers.ts';
+import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from './results.ts';
 import {
   badSentence,
   doubtSentence,
@@ -91,11 +91,7 @@ interface Scene extends MemberScene {
 }
 
 /** Null outside a grove. */
-function sceneOf(
-  parts: ControlSources,
-  timeZone?: string,
-  failedParams: readonly string[] = [],
-): Scene | null {
+function sceneOf(parts: DeployView, timeZone?: string, failedParams: readonly string[] = []): Scene | null {
   const { system, clock } = parts;
   const { standing } = system.supervisor.getSnapshot().context;
   const verdicts = verdictsOf(system, clock);
@@ -134,10 +130,7 @@ function inWords(scene: Scene, members: readonly JudgedMember[], isInDoubt: bool
 }
 
 /** Only these members are put into words, which costs more than judging all. */
-export function standingsOf(
-  parts: ControlSources,
-  fingerprints: ReadonlySet<string>,
-): readonly MemberStanding[] {
+export function standingsOf(parts: DeployView, fingerprints: ReadonlySet<string>): readonly MemberStanding[] {
   const scene = sceneOf(parts);
   if (scene === null) return [];
   const asked = scene.verdicts.members.filter(({ fp }) => fingerprints.has(fp));
@@ -147,7 +140,7 @@ export function standingsOf(
   return [...standings.map((standing, index) => Object.assign(standing, machines[index])), ...revoked];
 }
 
-export function rolloutCountsOf(parts: ControlSources): RolloutCounts | null {
+export function rolloutCountsOf(parts: DeployView): RolloutCounts | null {
   if (parts.system.supervisor.getSnapshot().context.standing?.role !== 'leader') return null;
   const scene = sceneOf(parts);
   if (scene === null) return null;
@@ -173,11 +166,7 @@ function trialOf({ parts, standing: { trial } }: Scene): Pick<Rollout, 'trial'> 
 }
 
 // g[impl report.rollout]
-export function rolloutOf(
-  parts: ControlSources,
-  timeZone?: string,
-  failedParams?: readonly string[],
-): Rollout {
+export function rolloutOf(parts: DeployView, timeZone?: string, failedParams?: readonly string[]): Rollout {
   const failed = nodeFailed(parts.system);
   if (failed === null) return judgeRollout(parts, timeZone, failedParams);
   const { brief: _brief, ...known } = whenStoreFails(
@@ -187,7 +176,7 @@ export function rolloutOf(
   return { ...known, sentences: [{ text: `${failed.title}.`, next: null, mood: 'bad', fingerprint: null }] };
 }
 
-function judgeRollout(parts: ControlSources, timeZone?: string, failedParams?: readonly string[]): Rollout {
+function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: readonly string[]): Rollout {
   const scene = sceneOf(parts, timeZone, failedParams);
   if (scene === null) return outside;
   const { standing, verdicts } = scene;

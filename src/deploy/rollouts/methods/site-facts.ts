@@ -1,7 +1,6 @@
 /** A member's machine and its repaired edits, dated by this node's clock. Those of this node itself are read now. */
 
 import { knownReports } from '../../../operator/grove-view.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
 import {
   formatTimestamp,
   futureToleranceMs,
@@ -11,9 +10,10 @@ import {
   siteFactsOf,
 } from '../../../protocol/index.ts';
 import type { MemberApp, MemberMachine } from '../../apps/methods/fleet-results.ts';
+import type { DeployView } from '../../method.ts';
 import type { JudgedMember } from '../../rules.ts';
 
-type Sources = Pick<ControlSources, 'system' | 'clock' | 'ownFingerprint'>;
+type Sources = Pick<DeployView, 'system' | 'clock' | 'ownFingerprint'>;
 
 // i[impl fleet.machines]
 export function machineOf(parts: Sources, member: JudgedMember): { readonly machine?: MemberMachine } {

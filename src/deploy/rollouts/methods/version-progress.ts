@@ -2,26 +2,35 @@
 
 import { currentPayload } from '../../../operator/grove-view.ts';
 import type { ControlSources } from '../../../operator/node-view.ts';
+import { verdictsOf } from '../../../../actors/index.ts';
+import { currentPayload, versionOf } from '../../../operator/grove-view.ts';
+import type { ParsedBy } from '../../../operator/method.ts';
 import { entriesDown } from '../../../operator/read-history.ts';
-import { payloadView, placeKey, placeOf, retryOf, usesApps } from '../../../protocol/index.ts';
-import type { HistoryChange, Payload, Place } from '../../../protocol/types.ts';
+import { Names } from '../../../operator/settings/names.ts';
+import type { GroveStore } from '../../../ports/index.ts';
+import { memoized, payloadView, placeKey, placeOf, retryOf, usesApps } from '../../../protocol/index.ts';
+import type { HistoryChange, Payload, Place, Refusal, Result } from '../../../protocol/types.ts';
 import { followedBy } from '../../apps/index.ts';
+import type { DeployNode, DeployView } from '../../method.ts';
 import { type GroveNow, judgeChange, judgeRetry } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
 import type { ChangeControl } from './change-results.ts';
+import type { ChangeProgress } from '../rules/change-progress.ts';
+import type { progressParams } from './publish/params.ts';
 
 /** A wait asks for the same few versions up to four times a second, and reading one of a large grove takes ten milliseconds. */
 const cachedVersionsMax = 6;
 
 type Stored = { readonly hash: string; readonly payload: Payload };
-type Sources = ControlSources & { newestUpTo(seq: number): Stored | null };
 
+/** With `places`: the last change of one of these values up to that version. */
 export async function progressOf(
-  sources: Sources,
+  sources: DeployView,
   seq: number,
   places?: readonly Place[],
-): ReturnType<ChangeControl['progress']> {
-  const { system, clock, newestUpTo } = sources;
+): Promise<Result<ChangeProgress, Refusal>> {
+  const { system, clock, store } = sources;
+  const newestUpTo = versionReader(store);
   const changedAt = places === undefined ? seq : await lastChangeOf(sources, places, seq);
   const [payload, verdicts, meant] = [
     currentPayload(sources),
@@ -63,7 +72,7 @@ export async function progressOf(
 }
 
 async function lastChangeOf(
-  parts: ControlSources,
+  parts: DeployView,
   places: readonly Place[],
   upToSeq: number,
 ): Promise<number | null> {
@@ -76,14 +85,15 @@ async function lastChangeOf(
   return null;
 }
 
-export function versionReader({ store }: ControlSources): Sources['newestUpTo'] {
+/** Gives the newest stored version up to a number. */
+export const versionReader = memoized((store: GroveStore) => {
   /** By signature, the least recently used first. Weak, so that a leader keeps no old payloads after a wait. */
   const cache = new Map<string, WeakRef<Stored>>();
   const read = (seq: number): Stored | null => {
     const stored = store.payloadAt(seq);
     return stored && { hash: stored.version.hash, payload: payloadView(stored.signed.payload) };
   };
-  return (seq) => {
+  return (seq: number): Stored | null => {
     const [head] = store.historyHeads({ limit: 1, beforeSeq: seq + 1 });
     if (head === undefined) return null;
     const stored = cache.get(head.signature)?.deref() ?? read(head.seq);
@@ -92,4 +102,21 @@ export function versionReader({ store }: ControlSources): Sources['newestUpTo'] 
     for (const signature of [...cache.keys()].slice(0, -cachedVersionsMax)) cache.delete(signature);
     return stored;
   };
+});
+
+export async function readProgress(
+  node: DeployNode,
+  { seq, values }: ParsedBy<typeof progressParams>,
+): Promise<Result<ChangeProgress, Refusal>> {
+  if (values === undefined) return progressOf(node, seq);
+  const version = versionOf(node, seq);
+  if (!version.ok) return version;
+  const names = new Names(version.value);
+  const places: Place[] = [];
+  for (const { name, on } of values) {
+    const level = names.level(on);
+    if (!level.ok) return level;
+    places.push({ name, ...level.value });
+  }
+  return progressOf(node, seq, places);
 }

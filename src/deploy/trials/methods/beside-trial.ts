@@ -5,8 +5,6 @@
  * A displaced trial is part of where the grove is heading, so the file is compared with that one too.
  */
 
-import type { Caller } from '../../../operator/change.ts';
-import type { Published } from '../../../operator/settings/types.ts';
 import {
   type Accepting,
   accepts,
@@ -18,6 +16,7 @@ import {
   plainValue,
 } from '../../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, SecretEdit, Trial, Value } from '../../../protocol/types.ts';
+import type { DeployCaller } from '../../method.ts';
 import {
   changeOf,
   type PlannedEdit,
@@ -30,16 +29,18 @@ import {
   type SettingsOptions,
   withNotes,
 } from '../../rollouts/methods/publish/publish.ts';
+import type { Published } from '../../rollouts/methods/publish/results.ts';
 import { placesOnHold, withLeftOut } from './left-out.ts';
 import { wantedMembers } from './plan-trial.ts';
 import { trialNotes } from './steps.ts';
+import { displacedTrial, unbegunTrial } from './trial-members.ts';
 
 type PublishResult = Result<Published, Refusal>;
 
 // i[impl settings.heading]
 /** `planned` may unset places that only a trial has. */
 export async function publishBesideTrial(
-  call: Caller,
+  call: DeployCaller,
   held: Payload,
   planned: PlannedEdit,
   given: SettingsOptions,
@@ -48,7 +49,7 @@ export async function publishBesideTrial(
   if (trial === undefined) return publishSettings(call, held, planned, given);
   const guess = refuseGuesses(call, planned.edit);
   if (guess !== null) return guess;
-  const displaced = call.control.displacedTrial();
+  const displaced = displacedTrial(call.node);
   if (displaced === null) return publishBesideRunning(call, held, trial, planned, given);
 
   const options = { ...given, expect_seq: given.expect_seq ?? held.seq };
@@ -70,7 +71,7 @@ export async function publishBesideTrial(
 
 /** `displaced`: the trial behind the running one, which `planned` leaves as it is. */
 async function publishBesideRunning(
-  call: Caller,
+  call: DeployCaller,
   held: Payload,
   trial: Trial,
   planned: PlannedEdit,
@@ -101,8 +102,8 @@ async function publishBesideRunning(
     code === 'operation_in_progress' && details?.trial === trial.id;
   if (!isBlocked(published.reason)) return published;
   // The leader keeps one displaced trial.
-  const mayMakeWay = options.try_on !== undefined && call.control.displacedTrial() === null;
-  const unbegun = mayMakeWay ? call.control.unbegunTrial() : null;
+  const mayMakeWay = options.try_on !== undefined && displacedTrial(call.node) === null;
+  const unbegun = mayMakeWay ? unbegunTrial(call.node) : null;
   if (unbegun !== null) {
     const begun = await publishSettings(
       call,
@@ -126,7 +127,13 @@ interface Replacement {
 }
 
 /** How the edit stands to the values of a trial. `rest`: the edit without their places. */
-function compare(call: Caller, held: Payload, trial: Trial, planned: PlannedEdit, replacement: Replacement) {
+function compare(
+  call: DeployCaller,
+  held: Payload,
+  trial: Trial,
+  planned: PlannedEdit,
+  replacement: Replacement,
+) {
   const places = [...trial.set, ...trial.unset];
   const onHold = leftOutByTrial(call, { ...held, trial }, replacement);
   const agreements = agreementsOf(call, { ...held, trial }, trial, withoutPlaces(planned, onHold));
@@ -149,12 +156,16 @@ function withoutAbort(published: Published, id: number): Published {
 
 // g[impl trial.left-out]
 /** The places of the edit that the trial has left out and holds, and that still nobody can try. */
-function leftOutByTrial(call: Caller, held: Payload, { instead, options }: Replacement): readonly Place[] {
+function leftOutByTrial(
+  call: DeployCaller,
+  held: Payload,
+  { instead, options }: Replacement,
+): readonly Place[] {
   const members = wantedMembers(held, options);
   if (instead.isState !== true || accepts(options, 'untried') || !members.ok || members.value === null)
     return [];
   const change = changeOf(instead);
-  const after = call.control.preview(change, instead.secretValues);
+  const after = call.node.system.preview(change, instead.secretValues);
   // An edit that cannot be previewed gets its refusal when it is published.
   if (!after.ok || after.value === null) return [];
   return placesOnHold(call, { change, held, after: after.value }, members.value);
@@ -162,7 +173,7 @@ function leftOutByTrial(call: Caller, held: Payload, { instead, options }: Repla
 
 /** For each tried place that the edit names, whether the edit wants the same there as the trial. */
 function agreementsOf(
-  { control }: Caller,
+  { node }: DeployCaller,
   held: Payload,
   trial: Trial,
   { edit, secretValues }: PlannedEdit,
@@ -176,7 +187,7 @@ function agreementsOf(
   ) =>
     tried?.kind === kind &&
     isSealed(tried) &&
-    control.openSecret(held, tried) === plainValue(kind, text) &&
+    node.system.openSecret(held, tried) === plainValue(kind, text) &&
     (readers === undefined || namedReaders(held, readers) === namedReaders(held, tried.readers));
   const agreesAt = (place: Place, tried?: Value): readonly boolean[] => {
     const [value, secret] = [plain.get(placeKey(place)), sealed.get(placeKey(place))];
@@ -214,7 +225,7 @@ function insteadOfTrial(held: Payload, trial: Trial, planned: PlannedEdit): Plan
 
 /** Previews changes that have to wait for the end of the trial. They name no tried place, so its outcome does not alter them. */
 async function previewAfterTrial(
-  call: Caller,
+  call: DeployCaller,
   held: Payload,
   { id }: Trial,
   rest: PlannedEdit,

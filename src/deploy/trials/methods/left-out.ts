@@ -9,8 +9,6 @@
  * it. So it gets a hold: the grove's present value as its own, which changes nothing for its members and needs no evidence.
  */
 
-import type { Caller } from '../../../operator/change.ts';
-import type { Published } from '../../../operator/settings/types.ts';
 import {
   allValues,
   byPlace,
@@ -22,9 +20,13 @@ import {
   valuesOf,
 } from '../../../protocol/index.ts';
 import type { Param, Payload, Place } from '../../../protocol/types.ts';
+import type { DeployCaller } from '../../method.ts';
 import { type PlannedEdit, withoutPlaces } from '../../rollouts/methods/publish/planned-edit.ts';
+import type { Published } from '../../rollouts/methods/publish/results.ts';
+import { rolloutOf } from '../../rollouts/methods/rollout.ts';
 import { changedPlaces } from '../../rules.ts';
 import { frozenNotes, type Previewed, type WantedMembers } from './plan-trial.ts';
+import { chooseFirstWave } from './trial-members.ts';
 
 /** `isFrozen`: a member that could try the place is reachable, and its hours are `never`. */
 export type LeftPlace = Place & { readonly isFrozen?: boolean };
@@ -32,7 +34,7 @@ export type LeftPlace = Place & { readonly isFrozen?: boolean };
 // g[impl trial.left-out]
 /** The places that are left out, and the edit that is tried in place of the planned one. */
 export function leaveOut(
-  call: Caller,
+  call: DeployCaller,
   previewed: Previewed,
   planned: PlannedEdit,
   members: WantedMembers,
@@ -79,7 +81,7 @@ function holdFor({ held, after }: Previewed, place: Place): (Param & Place) | nu
 
 /** The left-out places that have a hold in the running trial. The file's value for such a place does not contradict the trial. */
 export function placesOnHold(
-  call: Caller,
+  call: DeployCaller,
   previewed: Previewed,
   members: WantedMembers,
 ): readonly LeftPlace[] {
@@ -102,13 +104,13 @@ export function placesOnHold(
 
 /** The changed values of groups and of the grove that only members who are frozen or cannot be reached have an app for. */
 function untriedPlaces(
-  { control }: Caller,
+  { node }: DeployCaller,
   { held, after }: Previewed,
   { first }: WantedMembers,
 ): { readonly places: readonly LeftPlace[]; readonly frozenNotes?: readonly string[] } {
-  if (held.leader_fp !== control.ownFingerprint) return { places: [] };
+  if (held.leader_fp !== node.ownFingerprint) return { places: [] };
   const isShared = ({ on = '' }: Place) => !isFingerprint(on);
-  const wave = control.firstWave(held, after, 1);
+  const wave = chooseFirstWave(node, held, after, 1);
   // g[impl trial.frozen]
   const behindFreeze = byPlace(wave.behindFreeze ?? []);
   const withCause = (place: Place): LeftPlace =>
@@ -118,9 +120,9 @@ function untriedPlaces(
   const unreachable = wave.untested.filter(isShared).map(withCause);
   if (unreachable.length === 0) return { places: [] };
   // A leader that hears nobody has a fault of its own, and an operator who names a member means to wait for it.
-  const hearsAny = control
-    .rollout()
-    .members.some(({ is_leader, state }) => !is_leader && heardStates.includes(state));
+  const hearsAny = rolloutOf(node).members.some(
+    ({ is_leader, state }) => !is_leader && heardStates.includes(state),
+  );
   const changed = changedPlaces(held, after);
   const ofNamed = new Set(
     typeof first === 'number' ? [] : first.flatMap((fp) => changed.of(fp).map(placeKey)),

@@ -1,9 +1,10 @@
 /** Plans a trial beside one that no member has begun: the newer values go first, or both are tried together. */
 
-import type { Caller } from '../../../operator/change.ts';
 import { bakeSecondsDefault } from '../../../operator/limits.ts';
 import { anotherTrial } from '../../../protocol/index.ts';
+import type { DeployCaller } from '../../method.ts';
 import type { PlannedEdit } from '../../rollouts/methods/publish/planned-edit.ts';
+import { rolloutOf } from '../../rollouts/methods/rollout.ts';
 import { changedPlaces } from '../../rules.ts';
 import {
   type Previewed,
@@ -13,24 +14,25 @@ import {
   type TryOptions,
   type WantedMembers,
 } from './plan-trial.ts';
+import { chooseFirstWave, mayOvertake } from './trial-members.ts';
 
 // g[impl trial.overtaken] g[impl trial.joined]
 /** `previewed` has the newer values alone. Without a waiting trial, this is `planTrial`. */
 export async function planBesideWaiting(
-  call: Caller,
+  call: DeployCaller,
   previewed: Previewed,
   { waiting, secretValues }: PlannedEdit,
   wanted: WantedMembers,
   options: TryOptions,
 ): Promise<Settled> {
-  const { control } = call;
+  const { node } = call;
   const { held, after } = previewed;
   const alone = planTrial(call, previewed, wanted, options);
   if (waiting === undefined || !alone.ok || changedPlaces(held, after).all.length === 0) return alone;
   const { trial, plan, isWanted } = waiting;
   // Any member may be in a later wave.
   const testers = wanted.waves.length > 0 ? null : (alone.value.change.tryOn?.members ?? []);
-  if (control.mayOvertake(held, after, trial, testers))
+  if (mayOvertake(node, held, after, trial, testers))
     return withNotes(
       alone,
       `This change overtakes trial ${trial.id}, which waits for windows. The leader takes that trial up again afterwards.`,
@@ -40,20 +42,18 @@ export async function planBesideWaiting(
   if (options.promote === true ? !plan.promotes && !isWanted : plan.promotes)
     return anotherTrial(held.trial ?? trial);
   const change = { ...previewed.change, waiting: { id: trial.id, is: 'joined' } } as const;
-  await control.prepare(change, secretValues);
-  const both = control.preview(change, secretValues);
+  await node.system.prepare(change, secretValues);
+  const both = node.system.preview(change, secretValues);
   if (!both.ok) return both;
   const joined = { change, held, after: both.value ?? after };
   // A member that is away could not answer the new trial, and would pause it.
   const away = new Set(
-    control
-      .rollout()
-      .members.flatMap(({ fingerprint, state }) =>
-        state === 'off' || state === 'silent' ? [fingerprint] : [],
-      ),
+    rolloutOf(node).members.flatMap(({ fingerprint, state }) =>
+      state === 'off' || state === 'silent' ? [fingerprint] : [],
+    ),
   );
   const earlier = trial.members.filter((fp) => !away.has(fp));
-  const wave = control.firstWave(held, joined.after, wanted.first, earlier);
+  const wave = chooseFirstWave(node, held, joined.after, wanted.first, earlier);
   const first = [...new Set([...earlier, ...wave.members])];
   const waves = wanted.waves.length > 0 ? wanted.waves : plan.ahead;
   const bake_secs = Math.max(trial.bake_secs, options.bake_secs ?? bakeSecondsDefault);

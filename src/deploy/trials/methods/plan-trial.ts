@@ -1,9 +1,8 @@
 /** What the leader settles before it publishes values: who tries them, and whether one of them has failed before. */
 
-import { type Caller, type ChangeOptions, namingTheLeader } from '../../../operator/change.ts';
+import { type ChangeOptions, namingTheLeader } from '../../../operator/change.ts';
 import type { Refused } from '../../../operator/errors.ts';
 import { bakeSecondsDefault } from '../../../operator/limits.ts';
-import type { WaveRequest } from '../../../operator/params.ts';
 import { Names } from '../../../operator/settings/names.ts';
 import {
   accepts,
@@ -18,6 +17,8 @@ import {
   someOf,
 } from '../../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, SettingsChange, Wave } from '../../../protocol/types.ts';
+import type { DeployCaller } from '../../method.ts';
+import type { WaveRequest } from '../../rollouts/methods/publish/params.ts';
 import {
   answerWithinMs,
   changedPlaces,
@@ -26,6 +27,7 @@ import {
   type FirstWave,
   isOutsidersOwn,
 } from '../../rules.ts';
+import { chooseFirstWave, isOnlyOfHours } from './trial-members.ts';
 
 export interface TryOptions extends ChangeOptions {
   readonly dry_run?: boolean | undefined;
@@ -89,7 +91,7 @@ export function waveOf(held: Payload, request: WaveRequest): Result<Wave, Refusa
 
 // g[impl trial.evidence] g[impl trial.choice]
 export function planTrial(
-  call: Caller,
+  call: DeployCaller,
   previewed: Previewed,
   { first, waves }: WantedMembers,
   options: TryOptions,
@@ -97,12 +99,12 @@ export function planTrial(
   const { change, held, after } = previewed;
   const { bake_secs = bakeSecondsDefault, promote: promotes = false } = options;
   const plan = { bakeSeconds: bake_secs, promotes, waves, key: call.key };
-  if (held.leader_fp !== call.control.ownFingerprint) {
+  if (held.leader_fp !== call.node.ownFingerprint) {
     // Only the leader has the reports. Another node can still preview a trial on named members.
     if (typeof first !== 'number') return settled({ ...change, tryOn: { ...plan, members: first } }, []);
     return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', held.leader_fp).reason) };
   }
-  const wave = call.control.firstWave(held, after, first);
+  const wave = chooseFirstWave(call.node, held, after, first);
   const { untestedApps = [], awayApps = [], watched } = wave;
   const own = wave.untested.filter((place) => isOutsidersOwn(place, wave.members));
   const untested = wave.untested.filter((place) => !own.includes(place));
@@ -127,7 +129,7 @@ export function planTrial(
     if (needsNobody || wave.unfollowed.length === changed.all.length)
       return planUntried(call, previewed, options, ofApps);
     // g[impl trial.hours]
-    if (!call.control.changesOnlyHours(held, after)) return anotherTrial(held.trial);
+    if (!isOnlyOfHours(call.node, held, after)) return anotherTrial(held.trial);
     return planUntried(call, previewed, options, [
       'A change of hours waits for no trial, so it goes out untried.',
     ]);
@@ -236,26 +238,26 @@ function untriedNotes(
 // g[impl trial.own-value]
 /** The earlier failures of those own values whose param no member of this trial tries again. */
 function failuresOfUntried(
-  { control }: Caller,
+  { node }: DeployCaller,
   { held, after }: Previewed,
   own: readonly Place[],
   members: readonly string[],
 ): readonly FailedValue[] {
   if (own.length === 0) return [];
   const tried = new Set(members.flatMap(changedPlaces(held, after).of).map(({ name }) => name));
-  return control
+  return node.system
     .failedValues(held, after)
     .filter(({ name }) => !tried.has(name) && own.some((place) => place.name === name));
 }
 
 // g[impl trial.remembered]
 export function planUntried(
-  { control }: Caller,
+  { node }: DeployCaller,
   { change, held, after }: Previewed,
   options: TryOptions,
   notes: readonly string[] = [],
 ): Settled {
-  const failures = control.failedValues(held, after);
+  const failures = node.system.failedValues(held, after);
   const accepted = accepts(options, 'failed-value') ? failures : [];
   return settled(
     change,

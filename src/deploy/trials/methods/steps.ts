@@ -1,10 +1,8 @@
 /** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
 
-import { type Caller, namingTheLeader } from '../../../operator/change.ts';
+import { namingTheLeader } from '../../../operator/change.ts';
 import { type Refused, refuse } from '../../../operator/errors.ts';
-import type { MethodNode } from '../../../operator/method.ts';
-import type { WidenRequest } from '../../../operator/params.ts';
-import type { Published } from '../../../operator/settings/types.ts';
+import { versionOf } from '../../../operator/grove-view.ts';
 import { fewOf, guarded, underDisplaced, underTrial } from '../../../protocol/index.ts';
 import type {
   Payload,
@@ -15,19 +13,24 @@ import type {
   TrialChange,
   Widening,
 } from '../../../protocol/types.ts';
+import type { DeployCaller } from '../../method.ts';
+import type { WidenRequest } from '../../rollouts/methods/publish/params.ts';
 import { publishChange } from '../../rollouts/methods/publish/publish.ts';
+import type { Published } from '../../rollouts/methods/publish/results.ts';
 import { waveOf } from './plan-trial.ts';
 import type { TrialStatus } from './results.ts';
+import { chooseNextWave, displacedTrial } from './trial-members.ts';
+import { outputsOfTrial, trialStatusOf } from './trial-view.ts';
 
 export async function readTrial(
-  call: Pick<Caller, 'control' | 'role'>,
+  call: Pick<DeployCaller, 'node' | 'role'>,
   { id }: { readonly id?: number | undefined } = {},
 ): Promise<Result<{ readonly trial: TrialStatus | null }, Refusal>> {
-  const status = await call.control.trial(id);
+  const status = await trialStatusOf(call.node, id);
   if (!status.ok) return { ok: false, reason: namingTheLeader(call, status.reason) };
   const trial = status.value;
   if (trial?.state !== 'aborted' || call.role === 'read') return { ok: true, value: { trial } };
-  const outputs = call.control.trialOutputs(trial);
+  const outputs = outputsOfTrial(call.node, trial);
   return { ok: true, value: { trial: outputs.length === 0 ? trial : { ...trial, outputs } } };
 }
 
@@ -35,7 +38,7 @@ const outcomes = { promote: 'promoted', abort: 'aborted', resume: null, widen: n
 
 // g[impl trial.methods]
 export async function takeStep(
-  call: Caller,
+  call: DeployCaller,
   step: keyof typeof outcomes,
   request: WidenRequest,
 ): Promise<Result<Published, Refusal>> {
@@ -45,7 +48,7 @@ export async function takeStep(
   if (trial === null) return refuse('not_found', 'no trial is running: `--try-on` begins one');
   const { id, state, ended_seq } = trial;
   const { id: wanted = id, bake_secs: bakeSeconds, wave, ...options } = request;
-  const displaced = call.control.displacedTrial()?.trial;
+  const displaced = displacedTrial(call.node)?.trial;
   if (step === 'abort' && wanted === displaced?.id) {
     const aborted = await publishChange(call, { kind: 'trial', id: displaced.id, step }, options);
     return aborted.ok ? { ok: true, value: { ...aborted.value, trial: displaced.id } } : aborted;
@@ -62,7 +65,7 @@ export async function takeStep(
     step === 'widen'
       ? widening === null
       : step === 'resume' && state !== 'paused' && bakeSeconds === undefined;
-  const held = call.control.version();
+  const held = versionOf(call.node);
   if (!held.ok) return held;
   if (isTaken) return { ok: true, value: { seq: held.value.seq, changes: [], trial: id } };
   const change: TrialChange = {
@@ -99,26 +102,20 @@ function answerAfterEnd(
 // g[impl trial.waves]
 /** Null when the wave adds nobody. */
 function wideningOf(
-  { control }: Caller,
+  { node }: DeployCaller,
   { id, verdict, reason, waves = [] }: TrialStatus,
   request: WidenRequest['wave'],
 ): Result<Widening | null, Refusal> {
   if (verdict === 'failed')
     return refuse('requirements_invalid', `trial ${id} has failed: ${reason}`, { trial: id });
   if (request === undefined) {
-    if (waves.some(({ state }) => state === 'planned')) return { ok: true, value: control.nextWave() };
+    if (waves.some(({ state }) => state === 'planned')) return { ok: true, value: chooseNextWave(node) };
     const message = `trial ${id} has no planned wave left: name members, a group, a number or a share such as 50%`;
     return refuse('requirements_invalid', message, { trial: id, field: 'wave' });
   }
-  const held = control.version();
+  const held = versionOf(node);
   const wave = held.ok ? waveOf(held.value, request) : held;
-  return wave.ok ? { ok: true, value: control.nextWave(wave.value) } : wave;
-}
-
-// g[impl trial.key-revoked]
-/** Called after every change of the operators' keys. A stolen key's change must not be promoted after the key is out. */
-export function recheckTrialKey({ control, keys }: Pick<MethodNode, 'control' | 'keys'>): void {
-  control.recheckTrialKey((fingerprint) => (keys.find(fingerprint)?.role ?? 'read') !== 'read');
+  return wave.ok ? { ok: true, value: chooseNextWave(node, wave.value) } : wave;
 }
 
 // i[impl settings.during-trial]

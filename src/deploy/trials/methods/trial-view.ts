@@ -2,8 +2,7 @@
 
 import { currentPayload } from '../../../operator/grove-view.ts';
 import { receivedMsOf } from '../../../operator/history-cache.ts';
-import type { HistoryEntry, RolloutSentence, TrialStatus } from '../../../operator/index.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
+import type { HistoryEntry } from '../../../operator/index.ts';
 import { readHistory } from '../../../operator/read-history.ts';
 import { turnsOn } from '../../../operator/turns.ts';
 import {
@@ -22,6 +21,8 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result, Trial } from '../../../protocol/types.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
+import type { DeployView } from '../../method.ts';
+import type { RolloutSentence } from '../../rollouts/methods/results.ts';
 import { type Failure, failuresOfTrial, shareFailures } from '../../rollouts/methods/shared-failures.ts';
 import { bakeLeftMs, endedApps, failsOtherwise, type JudgedMember, keptNames, planOf } from '../../rules.ts';
 import type { DeploySystem } from '../../system.ts';
@@ -38,8 +39,9 @@ import {
   trialSubject,
   withFullStop,
 } from '../words/trial-words.ts';
+import type { TrialStatus } from './results.ts';
 
-type TrialSources = Pick<ControlSources, 'system' | 'store' | 'clock' | 'ownFingerprint'>;
+type TrialSources = Pick<DeployView, 'system' | 'store' | 'clock' | 'ownFingerprint'>;
 
 // g[impl trial.shown]
 /** `id` asks for that trial, which a newer one may have followed at once. */

@@ -1,7 +1,6 @@
 /** Guards the hours of maintenance windows that a change sets, and says how they were read. Hours that stay as they are stop no job. */
 
-import type { NodeControl } from '../../../operator/served-node.ts';
-import type { Published } from '../../../operator/settings/types.ts';
+import { versionOf } from '../../../operator/grove-view.ts';
 import {
   allValues,
   appValues,
@@ -13,7 +12,10 @@ import {
 import type { Change, Payload, SettingsEdit, Value } from '../../../protocol/types.ts';
 import { hoursAdvice, readKnownHours, windowOfApp } from '../../apps/index.ts';
 import { hoursText } from '../../apps/rules/index.ts';
+import type { DeployNode } from '../../method.ts';
 import { someOf } from '../../rollouts/methods/publish/change-effects.ts';
+import type { Published } from '../../rollouts/methods/publish/results.ts';
+import { reportedWindows } from './reported-windows.ts';
 
 // i[impl window.guarded]
 export function refuseUnclearHours(windows: ReadonlySet<string>, held: Payload, change: Change): Objections {
@@ -60,10 +62,10 @@ export function hoursAsRead(windows: ReadonlySet<string>, change: Change): Pick<
 
 // g[impl trial.hours]
 /** Opening one site's window for an urgent fix must work also while a trial has new hours for all sites. */
-export function triedHoursOf({ changes }: NodeControl, { trial }: Payload): Pick<SettingsEdit, 'triedHours'> {
+export function triedHoursOf(node: DeployNode, { trial }: Payload): Pick<SettingsEdit, 'triedHours'> {
   if (trial === undefined) return {};
   const tried = new Set([...trial.set, ...trial.unset].map(({ name }) => name));
-  const triedHours = changes.reportedWindows().filter((name) => tried.has(name));
+  const triedHours = reportedWindows(node).filter((name) => tried.has(name));
   return triedHours.length === 0 ? {} : { triedHours };
 }
 
@@ -72,11 +74,11 @@ function editOf(change: Change): SettingsEdit {
 }
 
 /** The params that a local or a signed app has as its window. */
-export function windowParams(control: NodeControl, change: Change): ReadonlySet<string> {
-  const held = control.version();
+export function windowParams(node: DeployNode, change: Change): ReadonlySet<string> {
+  const held = versionOf(node);
   if (change.kind !== 'settings' || !held.ok) return new Set();
   return new Set([
-    ...control.changes.reportedWindows(),
+    ...reportedWindows(node),
     ...signedWindows([...appValues(held.value), ...(change.set ?? [])]),
   ]);
 }

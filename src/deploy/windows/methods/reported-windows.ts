@@ -2,7 +2,6 @@
 
 import { knownReports } from '../../../operator/grove-view.ts';
 import type { Advice } from '../../../operator/index.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
 import {
   allValues,
   appValues,
@@ -27,6 +26,9 @@ import {
   windowProblems,
 } from '../../apps/index.ts';
 import { type Finding, hoursText } from '../../apps/rules/index.ts';
+import type { DeployView } from '../../method.ts';
+import { followsAnything } from '../../rollouts/methods/followers.ts';
+import { versionReader } from '../../rollouts/methods/version-progress.ts';
 import {
   appsWithClosedWindow,
   hurryCommands,
@@ -40,11 +42,7 @@ const notesMax = 10;
 
 // i[impl window.undo]
 /** Names the members whose rollback will wait for a window. Members that never ran the reverted change are omitted. */
-export function windowNotes(
-  parts: ControlSources,
-  { before, after }: { readonly before: Payload; readonly after: Payload },
-  payloadAt: (seq: number) => Payload | undefined,
-): readonly string[] {
+export function windowNotes(parts: DeployView, before: Payload, after: Payload): readonly string[] {
   const labels = new Map<string, Set<string>>();
   const params = new Set<string>();
   const waiting: WaitingApp[] = [];
@@ -53,7 +51,7 @@ export function windowNotes(
     const hasRunIt = (listed: ListedApp) => {
       if (listed.state === 'running') return report.seq < after.seq;
       if (names.includes(paramOfApp(listed.app))) return !listed.awaitsWindow || report.seq >= after.seq;
-      const running = payloadAt(listed.seq ?? 0) ?? before;
+      const running = versionReader(parts.store)(listed.seq ?? 0)?.payload ?? before;
       return changedNames(running, after, member.fp).some((name) => names.includes(name));
     };
     for (const { app, window } of appsWithClosedWindow(report, names).filter(hasRunIt)) {
@@ -81,11 +79,11 @@ export function windowNotes(
 // i[impl window.checked] i[impl window.split-secret]
 /** For local apps whose window or secret is one of `names`. Signed apps are checked by their definitions. */
 export function localWindowFindings(
-  parts: ControlSources,
+  parts: DeployView,
   payload: Payload,
   names: readonly string[],
 ): readonly Finding[] {
-  const windows = reportedWindows(parts);
+  const windows = followsAnything(knownReports(parts).known) ? reportedWindows(parts) : [];
   if (windows.length === 0) return [];
   const changed = new Set(names);
   const isOfHours = windows.some((name) => changed.has(name));
@@ -123,7 +121,7 @@ export function localWindowFindings(
 
 // i[impl window.stored-unclear]
 /** The guard `unclear-hours` sees only new hours, and not those that an earlier release has stored. */
-export function unclearHoursAdvice(parts: ControlSources, payload: Payload): readonly Advice[] {
+export function unclearHoursAdvice(parts: DeployView, payload: Payload): readonly Advice[] {
   const windows = new Set([
     ...reportedWindows(parts),
     ...appValues(payload).map(({ value }) => windowOfApp(value)),
@@ -147,7 +145,7 @@ export function unclearHoursAdvice(parts: ControlSources, payload: Payload): rea
 const windowsOfAll = new WeakMap<object, readonly string[]>();
 
 /** The params that the apps of this member, or of any, have as their window. */
-export function reportedWindows(parts: ControlSources, fingerprint?: string): readonly string[] {
+export function reportedWindows(parts: DeployView, fingerprint?: string): readonly string[] {
   const { known } = knownReports(parts);
   if (fingerprint !== undefined) return windowParamsOf(known.get(fingerprint)?.report);
   const params = windowsOfAll.get(known) ?? [
@@ -158,7 +156,7 @@ export function reportedWindows(parts: ControlSources, fingerprint?: string): re
   return [...params, ...parts.store.apps.windowParams().map(({ param }) => param)];
 }
 
-function membersWithWindows(parts: ControlSources, { members }: Payload) {
+function membersWithWindows(parts: DeployView, { members }: Payload) {
   const { known } = knownReports(parts);
   return members.flatMap((member) => {
     const report = known.get(member.fp)?.report;

@@ -1,7 +1,7 @@
 /** Whole nodes whose apps are checked, put on probation, undone, paced and held. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { withSender } from '../../../../machines/index.ts';
-import { createAppsControl } from '../../../../src/deploy/apps/methods/app-views.ts';
+import { listApps, listMappings } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, spreadShareMs } from '../../../../src/deploy/apps/rules/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
@@ -69,15 +69,15 @@ async function restart(): Promise<void> {
 }
 
 function standing(node = member) {
-  const control = createAppsControl({
+  const view = {
     system: node.system,
     store: node.store,
     clock: node.clock,
     ownFingerprint: node.fingerprint,
-  });
-  const mappings = control.mappings();
+  };
+  const mappings = listMappings(view);
   const mapping = mappings.ok ? mappings.value[0] : undefined;
-  return [node.hooks.files.text(target), control.list()[0]?.state, mapping?.state];
+  return [node.hooks.files.text(target), listApps(view)[0]?.state, mapping?.state];
 }
 
 /** The values that `on_change` received, oldest first. */

@@ -40,11 +40,7 @@ beforeEach(async () => {
 afterEach(() => grove.close());
 
 const ask = (app = 'web') =>
-  diagnoseMember(
-    { ...leader, ownFingerprint: leader.fingerprint, loopbackOnly: false },
-    site.fingerprint,
-    app,
-  );
+  diagnoseMember({ ...leader, ownFingerprint: leader.fingerprint }, site.fingerprint, app);
 const diagnose = (app?: string) => until(grove, ask(app));
 const pass = (ms: number) => until(grove, new Promise((resolve) => leader.clock.setTimeout(resolve, ms)));
 const runsCount = () => site.hooks.runs.filter(({ command }) => command[0] === 'look').length;

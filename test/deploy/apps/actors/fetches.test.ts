@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { stillFetching } from '../../../../src/cli/fetch-wait.ts';
-import { fleetControl } from '../../../../src/deploy/apps/methods/read-fleet.ts';
+import { readFleet } from '../../../../src/deploy/apps/methods/read-fleet.ts';
 import { type AppDefinition, debianArchitecture } from '../../../../src/deploy/apps/rules/index.ts';
 import { markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import { nodeBytes } from '../../../../src/deploy/files/actors/block-room.ts';
@@ -444,9 +444,12 @@ it('the fleet counts the release that runs, and names it and the waiting one by 
   const release = (source: MadeSource, message: string) =>
     publish({ kind: 'settings', set: [assignment(source)], message });
   const counted = async () => {
-    const { system, store, clock, startedMs, fingerprint: ownFingerprint } = leader;
-    const control = fleetControl({ system, store, clock, startedMs, ownFingerprint, loopbackOnly: false });
-    const fleet = await control.apps({ members_limit: 1, members_offset: 0 }, false);
+    const { system, store, clock, fingerprint: ownFingerprint } = leader;
+    const fleet = await readFleet(
+      { system, store, clock, ownFingerprint },
+      { members_limit: 1, members_offset: 0 },
+      false,
+    );
     const { definitions = [], waiting_definitions = [] } = (fleet.ok && fleet.value.apps[0]) || {};
     return [definitions, waiting_definitions].map((some) => some.map(({ message }) => message).join());
   };

@@ -6,6 +6,7 @@ import type { HealthRecords } from '../../../../src/deploy/apps/actors/health-re
 import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
 import { actuatorName } from '../../../../src/deploy/apps/machine/app-events.ts';
 import { createAppsControl } from '../../../../src/deploy/apps/methods/app-views.ts';
+import { showApp } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
@@ -650,7 +651,7 @@ describe('a stop during the flush after a command', () => {
 it('`apps show` says since when the state and the health last', async () => {
   const now = () => formatTimestamp(member.clock.now());
   const shown = () => {
-    const view = createAppsControl({ ...member, ownFingerprint: member.fingerprint }).show('web');
+    const view = showApp({ ...member, ownFingerprint: member.fingerprint }, 'web');
     return view.ok ? view.value : null;
   };
   await begin({ confirm: { ...confirm, every_ms: 1_000 } });

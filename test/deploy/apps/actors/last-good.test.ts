@@ -3,6 +3,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
 import { createAppsControl } from '../../../../src/deploy/apps/methods/app-views.ts';
+import { actorOfApp } from '../../../../machines/index.ts';
+import { showApp } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { StoreError } from '../../../../src/store/index.ts';
@@ -95,7 +97,7 @@ async function tryRelease(value: string) {
 }
 
 function shown() {
-  const view = createAppsControl({ ...member, ownFingerprint: member.fingerprint }).show('web');
+  const view = showApp({ ...member, ownFingerprint: member.fingerprint }, 'web');
   if (!view.ok) throw new Error(view.reason.message);
   return view.value;
 }

@@ -1,7 +1,8 @@
 /** What the leader knows of a site with 30 apps of 20 params each, whose reports pass a hub. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { fleetControl } from '../../../../src/deploy/apps/methods/read-fleet.ts';
-import { changeControl } from '../../../../src/deploy/rollouts/methods/failed-on.ts';
+import { readMemberApps } from '../../../../src/deploy/apps/methods/read-fleet.ts';
+import { unfollowed } from '../../../../src/deploy/rollouts/methods/followers.ts';
+import { progressOf } from '../../../../src/deploy/rollouts/methods/version-progress.ts';
 import { sharedSettings } from '../../../../src/simulation/reference-fleet.ts';
 import { SimulatedSigners } from '../../../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, TestGrove, type TestNode, until } from '../../../actors/test-grove.ts';
@@ -53,7 +54,7 @@ function sourcesOf({ system, store, clock, startedMs, fingerprint: ownFingerprin
 }
 
 const siteAsSeenBy = (node: TestNode) =>
-  until(grove, fleetControl(sourcesOf(node)).member(site.fingerprint, true));
+  until(grove, readMemberApps(sourcesOf(node), site.fingerprint, true));
 const fail = (some: readonly string[]) => publish(some.map((app) => [`${app}-opt29`, `bad-${app}`]));
 
 // g[verify report.attachments] g[verify store.reports]
@@ -66,7 +67,7 @@ it.each([5, 12])('the leader has every state and %i whole reasons, also after it
   expect(await siteAsSeenBy(leader)).toMatchObject(expected);
 
   await publish([['service-10-opt29', 'better']]);
-  expect(await changeControl(sourcesOf(leader)).progress(leader.seq)).toMatchObject({
+  expect(await progressOf(sourcesOf(leader), leader.seq)).toMatchObject({
     value: { state: 'confirmed', failing_otherwise: [site.fingerprint] },
   });
 
@@ -98,8 +99,8 @@ it('later reports repeat no list, and a failure sends only the states', async ()
 
 // g[verify report.room] i[verify settings.unfollowed]
 it('what a report has lost on its way is unknown: no app is missing, and no name is unfollowed', async () => {
-  const unfollowed = () => changeControl(sourcesOf(leader)).unfollowed(['motd']);
-  expect(unfollowed()).toMatchObject([{ name: 'motd' }]);
+  const unknown = () => unfollowed(sourcesOf(leader), ['motd']);
+  expect(unknown()).toMatchObject([{ name: 'motd' }]);
   const { send } = MemoryLink.prototype;
   vi.spyOn(MemoryLink.prototype, 'send').mockImplementation(function (this: MemoryLink, line) {
     return Buffer.from(line).includes('"type":"chunk"') || send.call(this, line);
@@ -110,5 +111,5 @@ it('what a report has lost on its way is unknown: no app is missing, and no name
     apps: [{ app: 'backup', state: 'unknown', runs: 'unknown' }],
     apps_gap: { cause: 'cut' },
   });
-  expect(unfollowed()).toEqual([]);
+  expect(unknown()).toEqual([]);
 });

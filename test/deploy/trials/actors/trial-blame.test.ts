@@ -1,7 +1,7 @@
 /** Which failures of a member count against a trial. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createNodeControl } from '../../../../src/daemon/control/node-control.ts';
-import { settingsOf } from '../../../../src/operator/index.ts';
+import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
+import { settingsOf } from '../../../../src/daemon/library/settings.ts';
 import { rollout, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf } from '../../apps/actors/app-fixture.ts';
 import {
@@ -163,7 +163,7 @@ describe('a member with a second app', () => {
     let checks = 0;
     failTill(one, () => checks++ === 0);
     grove.advance(30 * bakeMs);
-    const { set } = settingsOf(createNodeControl({ ...partsOf(leader), startedMs: 0, loopbackOnly: true }));
+    const { set } = settingsOf(servedNodeOf({ ...partsOf(leader), startedMs: 0, loopbackOnly: true }));
     await set({ name: 'release', value: '1.6', try_on: 2 }, actor);
     expect((await status()).members.map(({ label }) => label).sort()).toEqual(['node-3', 'node-4']);
   });

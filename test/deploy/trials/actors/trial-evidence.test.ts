@@ -1,7 +1,7 @@
 /** Which members a trial chooses, and which of them it needs before a promotion. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { createNodeControl } from '../../../../src/daemon/control/node-control.ts';
-import { settingsOf } from '../../../../src/operator/index.ts';
+import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
+import { settingsOf } from '../../../../src/daemon/library/settings.ts';
 import { paramOf } from '../../apps/actors/app-fixture.ts';
 import {
   actor,
@@ -232,7 +232,7 @@ it('chooses reachable members whose apps follow a changed param, and the leader 
 // g[verify trial.choice] g[verify trial.evidence]
 describe('two apps that follow one param', () => {
   const tryOn = (try_on: number | string[]) =>
-    settingsOf(createNodeControl({ ...partsOf(leader), startedMs: 0, loopbackOnly: true })).set(
+    settingsOf(servedNodeOf({ ...partsOf(leader), startedMs: 0, loopbackOnly: true })).set(
       { name: 'release', value: '1.6', try_on, promote: true },
       actor,
     );

@@ -1,9 +1,10 @@
 /** A grove of four whole nodes for the tests of trials. `formGrove` makes the exported nodes anew for each test. */
 import { expect, onTestFinished } from 'vitest';
-import { createNodeControl } from '../../../../src/daemon/control/node-control.ts';
+import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
+import { settingsOf } from '../../../../src/daemon/library/settings.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
+import type { TrialStatus } from '../../../../src/deploy/trials/methods/results.ts';
 import { trialStatusOf } from '../../../../src/deploy/trials/methods/trial-view.ts';
-import { settingsOf, type TrialStatus } from '../../../../src/operator/index.ts';
 import type { SettingsEdit, TrialChange } from '../../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { StoreError } from '../../../../src/store/index.ts';
@@ -115,7 +116,7 @@ export const reported = (node = leader) =>
 
 export const actor = { kind: 'program', id: 'test', display: 'test' };
 export const settings = (node = leader) =>
-  settingsOf(createNodeControl({ ...partsOf(node), startedMs: 0, loopbackOnly: true }));
+  settingsOf(servedNodeOf({ ...partsOf(node), startedMs: 0, loopbackOnly: true }));
 export const job = { try_on: 1, bake_secs: bakeMs / 1_000, promote: true };
 export const release = (value: string, on?: string) => ({
   name: 'release',

@@ -1,10 +1,8 @@
 /** A good change is promoted, and a bad one is aborted: what the apps of whole nodes run meanwhile. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
 import { readTrial } from '../../../../src/deploy/trials/methods/steps.ts';
-import { createTrialControl } from '../../../../src/deploy/trials/methods/trial-members.ts';
 import { trialStatusOf } from '../../../../src/deploy/trials/methods/trial-view.ts';
-import type { ControlSources } from '../../../../src/operator/node-view.ts';
-import type { NodeControl } from '../../../../src/operator/served-node.ts';
 import { StoreError } from '../../../../src/store/index.ts';
 import { rollout, type TestNode, until } from '../../../actors/test-grove.ts';
 import { create, paramOf } from '../../apps/actors/app-fixture.ts';
@@ -391,8 +389,8 @@ it('an aborted trial keeps the output that made it fail, for every role but read
   await install(shop({ tell_leader: true }), [one]);
   await tryRelease('confirm');
   grove.advance(2 * bakeMs);
-  const control = createTrialControl(partsOf(leader) as unknown as ControlSources) as unknown as NodeControl;
-  const asked = (role: 'read' | 'publish') => until(grove, readTrial({ control, role }));
+  const node = servedNodeOf({ ...partsOf(leader), startedMs: 0, loopbackOnly: true });
+  const asked = (role: 'read' | 'publish') => until(grove, readTrial({ node, role }));
   const outputs = [{ app: 'shop', fingerprint: one.fingerprint, output: 'no such release' }];
   expect(await asked('publish')).toMatchObject({ value: { trial: { state: 'aborted', outputs } } });
   expect(JSON.stringify(await asked('read'))).not.toContain('no such release');

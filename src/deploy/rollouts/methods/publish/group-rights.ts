@@ -6,10 +6,11 @@
  * count too. Otherwise the key could unset a secret and add its member, and the next `undo` would give the secret to that member.
  */
 
-import type { Caller } from '../../../../operator/change.ts';
 import type { Refused } from '../../../../operator/errors.ts';
+import { versionOf } from '../../../../operator/grove-view.ts';
+import { historyOf } from '../../../../operator/read-history.ts';
+import type { HistoryEntry } from '../../../../operator/results.ts';
 import { refuseBelow } from '../../../../operator/roles.ts';
-import type { HistoryEntry } from '../../../../operator/served-node.ts';
 import {
   describeReaders,
   editedGroups,
@@ -19,6 +20,7 @@ import {
   withLevels,
 } from '../../../../protocol/index.ts';
 import type { GroupEdit, Payload, Place, Refusal, Result } from '../../../../protocol/types.ts';
+import type { DeployCaller } from '../../../method.ts';
 import type { PlannedEdit } from './planned-edit.ts';
 
 const versionsPerPage = 50;
@@ -26,7 +28,7 @@ const advice = 'Only an admin gives a secret a new reader, with `group add`';
 
 // i[impl settings.groups-need-admin]
 export async function refuseGroupEdits(
-  { control, role = 'admin' }: Caller,
+  { node, role = 'admin' }: DeployCaller,
   held: Payload,
   { edit, isState }: PlannedEdit,
 ): Promise<Refused | null> {
@@ -46,7 +48,7 @@ export async function refuseGroupEdits(
   const after = withLevels(held, { ...held, groups: editedGroups(held.groups, groups) });
   const readers = describeReaders(after, gainedReaders(held, after), 'could then read');
   if (readers.length > 0) return refuseBelow('admin', role, action, [...readers, advice].join('. '));
-  const earlier = await findStoredSecret(control, groupsWithNewReaders(held, groups));
+  const earlier = await findStoredSecret(node, groupsWithNewReaders(held, groups));
   if (!earlier.ok) return earlier;
   if (earlier.value === null) return null;
   const { name, on, seq } = earlier.value;
@@ -66,27 +68,27 @@ function groupsWithNewReaders(held: Payload, edits: readonly GroupEdit[]): Reado
 
 /** Searches the whole history, with the daily and the set-aside versions, for a secret of one of these groups. */
 async function findStoredSecret(
-  control: Caller['control'],
+  node: DeployCaller['node'],
   groups: ReadonlySet<string>,
   beforeSeq = Number.MAX_SAFE_INTEGER,
 ): Promise<Result<(Place & { readonly seq: number }) | null, Refusal>> {
   if (groups.size === 0) return { ok: true, value: null };
-  const page = await control.history({ limit: versionsPerPage, beforeSeq });
+  const page = await historyOf(node, { limit: versionsPerPage, beforeSeq });
   if (!page.ok) return page;
   for (const entry of page.value) {
-    const secrets = secretsNewIn(control, entry);
+    const secrets = secretsNewIn(node, entry);
     if (!secrets.ok) return secrets;
     const found = secrets.value.find(({ on }) => on !== undefined && groups.has(on));
     if (found !== undefined) return { ok: true, value: { ...found, seq: entry.seq } };
   }
   const oldest = page.value.findLast(({ set_aside_by }) => set_aside_by === undefined);
-  return oldest === undefined ? { ok: true, value: null } : findStoredSecret(control, groups, oldest.seq);
+  return oldest === undefined ? { ok: true, value: null } : findStoredSecret(node, groups, oldest.seq);
 }
 
 /** The oldest stored version lists no changes, so all its secrets count as new. */
-function secretsNewIn(control: Caller['control'], entry: HistoryEntry): Result<readonly Place[], Refusal> {
+function secretsNewIn(node: DeployCaller['node'], entry: HistoryEntry): Result<readonly Place[], Refusal> {
   if (entry.is_first_stored) {
-    const version = control.version(entry.hash ?? entry.seq);
+    const version = versionOf(node, entry.hash ?? entry.seq);
     return version.ok ? { ok: true, value: (version.value.values ?? []).filter(isSealed) } : version;
   }
   const value = entry.changes.flatMap((one) =>

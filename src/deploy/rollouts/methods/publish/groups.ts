@@ -1,21 +1,25 @@
 /** Changes who is in a group. */
 
-import type { Caller } from '../../../../operator/change.ts';
-import type { ParamsOf } from '../../../../operator/contract/methods.ts';
 import { refuse } from '../../../../operator/errors.ts';
-import type { GroupRequest } from '../../../../operator/params.ts';
+import { versionOf } from '../../../../operator/grove-view.ts';
+import type { ParsedBy } from '../../../../operator/method.ts';
 import { Names } from '../../../../operator/settings/names.ts';
-import type { Published } from '../../../../operator/settings/types.ts';
 import { namedMember } from '../../../../operator/settings/views.ts';
 import { groupsOf, refuseField, withAllTried } from '../../../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';
 import { didYouMeanInstead } from '../../../../text/index.ts';
+import type { DeployCaller } from '../../../method.ts';
+import type { GroupRequest, moveParams } from './params.ts';
 import { publishSettings, withNotes } from './publish.ts';
+import type { Published } from './results.ts';
 
 // i[impl settings.group-add]
 /** Makes the group if it is missing. */
-export async function addToGroup(call: Caller, request: GroupRequest): Promise<Result<Published, Refusal>> {
-  const held = call.control.version();
+export async function addToGroup(
+  call: DeployCaller,
+  request: GroupRequest,
+): Promise<Result<Published, Refusal>> {
+  const held = versionOf(call.node);
   if (!held.ok) return held;
   const names = new Names(held.value);
   const members = names.members(request.members ?? []);
@@ -37,10 +41,10 @@ export function misspeltGroupNotes({ groups = [] }: Payload, group: string): rea
 // i[impl settings.group-remove]
 /** Without `members` it removes the group itself. */
 export async function removeFromGroup(
-  call: Caller,
+  call: DeployCaller,
   request: GroupRequest,
 ): Promise<Result<Published, Refusal>> {
-  const held = call.control.version();
+  const held = versionOf(call.node);
   if (!held.ok) return held;
   const names = new Names(held.value);
   const group = names.group(request.group);
@@ -62,10 +66,10 @@ export async function removeFromGroup(
 // i[impl settings.group-move]
 /** One version, so that no member runs with the grove's values in between. Both groups must exist: a slip of the finger makes none. */
 export async function moveBetweenGroups(
-  call: Caller,
-  request: ParamsOf<'/grove/groups/move'>,
+  call: DeployCaller,
+  request: ParsedBy<typeof moveParams>,
 ): Promise<Result<Published, Refusal>> {
-  const held = call.control.version();
+  const held = versionOf(call.node);
   if (!held.ok) return held;
   const names = new Names(held.value);
   const [from, to, moving] = [

@@ -1,21 +1,23 @@
 /** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
 
-import type { Caller } from '../../../../operator/change.ts';
-import type { ParamsOf } from '../../../../operator/contract/methods.ts';
 import { refuse } from '../../../../operator/errors.ts';
+import { versionOf } from '../../../../operator/grove-view.ts';
+import type { ParsedBy } from '../../../../operator/method.ts';
 import { Names } from '../../../../operator/settings/names.ts';
-import type { Published } from '../../../../operator/settings/types.ts';
 import { describePlace, guarded, isSealed, placeOf } from '../../../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';
+import type { DeployCaller } from '../../../method.ts';
 import { refuseTried } from '../../../trials/methods/steps.ts';
+import type { renameGroupParams } from './params.ts';
 import { publishSettings } from './publish.ts';
+import type { Published } from './results.ts';
 
 // i[impl settings.group-rename]
 export async function renameGroup(
-  call: Caller,
-  request: ParamsOf<'/grove/groups/rename'>,
+  call: DeployCaller,
+  request: ParsedBy<typeof renameGroupParams>,
 ): Promise<Result<Published, Refusal>> {
-  const version = call.control.version();
+  const version = versionOf(call.node);
   if (!version.ok) return version;
   const held = version.value;
   const names = new Names(held);
@@ -33,7 +35,7 @@ export async function renameGroup(
   const secrets = values.filter(isSealed);
   const secretValues: string[] = [];
   for (const secret of secrets) {
-    const text = call.control.openSecret(held, secret);
+    const text = call.node.system.openSecret(held, secret);
     if (text === null)
       return refuse(
         'requirements_invalid',
@@ -62,8 +64,8 @@ export async function renameGroup(
 }
 
 /** A secret is sealed for its place, so under the new name it counts as a new value, and `status` would stop warning of its former readers. */
-function refuseExposed({ control }: Caller, places: readonly string[]) {
-  const status = control.status();
+function refuseExposed({ node }: DeployCaller, places: readonly string[]) {
+  const status = node.status();
   const advice = status.is_member
     ? status.advice.find(({ secrets = [] }) => secrets.some((place) => places.includes(place)))
     : undefined;

@@ -1,0 +1,72 @@
+/** Asks members whether they still run, before a change of leaders relies on them. */
+
+import { isFollowed, noticesOf, verdictsOf } from '../../../actors/index.ts';
+import { routeTo } from '../../deploy/apps/methods/diagnose.ts';
+import type { DeployView } from '../../deploy/method.ts';
+import { connectedPeers, isTrueSoon, wasHeard } from '../../operator/index.ts';
+import { signOfLife } from '../../protocol/index.ts';
+
+const answerWithinMs = 5_000;
+
+const askEveryMs = 1_000;
+
+/** All rounds together stay below the number of exchanges that a node keeps. */
+const askedAtOnceMax = 8;
+
+// g[impl terms.away]
+/** A leader that has just started needs a moment for its links. */
+export async function stillAway(parts: DeployView, fingerprints: readonly string[]) {
+  const answered = new Set<string>();
+  const members = () => verdictsOf(parts.system, parts.clock)?.members ?? [];
+  const away = () =>
+    members().filter(({ fp }) => fingerprints.includes(fp) && wasHeard(parts, fp) && !answered.has(fp));
+  const routes = () => away().map((member) => routeTo(member, members())?.map(({ fp }) => fp) ?? []);
+  await askForLife(parts, routes, answered, () => away().length === 0);
+  return away().map(({ fp, label }) => ({ fingerprint: fp, label }));
+}
+
+// g[impl terms.cut-off]
+/** Whether the leader seems to be followed, but no linked member answers. The publisher guards the other cases. */
+export async function hasOnlyDeadLinks(parts: DeployView): Promise<boolean> {
+  const seemsFollowed = () => {
+    const notices = noticesOf(parts.system.supervisor.system);
+    const { standing, revocationVoices } = notices.supervisor;
+    return standing?.role === 'leader' && revocationVoices.length === 0 && isFollowed(notices);
+  };
+  const answered = new Set<string>();
+  const routes = () => [...connectedPeers(parts).keys()].map((fp) => [fp]);
+  return !(await askForLife(parts, routes, answered, () => answered.size > 0 || !seemsFollowed()));
+}
+
+// g[impl terms.sign-of-life]
+/**
+ * The link of a machine that has lost its power stays open until its time-out, so only an answer counts. Adds those who answer to
+ * `answered` until `isDone`. It asks repeatedly, because a route may change, and a member may be about to learn who leads.
+ */
+function askForLife(
+  parts: DeployView,
+  routes: () => readonly (readonly string[])[],
+  answered: Set<string>,
+  isDone: () => boolean,
+): Promise<boolean> {
+  const askedAt = new Map<string, number>();
+  const askAll = (waitedMs: number) => {
+    const lastAsked = (route: readonly string[]) => askedAt.get(route.join()) ?? -1;
+    for (const route of routes()
+      .toSorted((a, b) => lastAsked(a) - lastAsked(b))
+      .slice(0, askedAtOnceMax)) {
+      const member = route.at(-1);
+      if (member === undefined) continue;
+      askedAt.set(route.join(), waitedMs);
+      void parts.system.diagnose(signOfLife, [parts.ownFingerprint, ...route]).then((outcome) => {
+        if (!outcome.ok && outcome.reason === 'no-app') answered.add(member);
+      });
+    }
+  };
+  const look = (waitedMs: number) => {
+    if (isDone()) return true;
+    if (waitedMs % askEveryMs === 0) askAll(waitedMs);
+    return false;
+  };
+  return isTrueSoon(parts, look, answerWithinMs);
+}

@@ -1,0 +1,72 @@
+/** The methods of releases: the history, and the ways back. */
+
+import * as z from 'zod';
+import { versionOf } from '../../../operator/grove-view.ts';
+import { historyEntriesMax } from '../../../operator/limits.ts';
+import { result } from '../../../operator/method.ts';
+import { countSchema, paramNameSchema, seqSchema } from '../../../operator/schemas.ts';
+import type { Release } from '../../apps/methods/fleet-results.ts';
+import { method } from '../../method.ts';
+import { revertParams, rollbackParams, undoParams } from '../../rollouts/methods/publish/params.ts';
+import type { Reverted, Undone } from '../../rollouts/methods/publish/results.ts';
+import { withChangedFiles } from './changed-files.ts';
+import { listHistory } from './history.ts';
+import { releasesOf } from './releases.ts';
+import type { ListedVersion, RolledBack } from './results.ts';
+import { revertSettings } from './revert.ts';
+import { rollBack } from './rollback.ts';
+import { undoVersion } from './undo.ts';
+
+export const releasesMethods = {
+  /** The stored versions with their changes, newest first. */
+  '/grove/history': method({
+    role: 'read',
+    params: () =>
+      z.strictObject({
+        limit: countSchema(1, historyEntriesMax).optional(),
+        before_seq: seqSchema.optional(),
+        name: paramNameSchema.optional(),
+      }),
+    result: result<readonly ListedVersion[]>(),
+    run: ({ node }, request) => listHistory(node, request),
+  }),
+  /** The releases of an app, newest first. */
+  '/grove/releases': method({
+    role: 'read',
+    paged: 'releases',
+    params: () => z.strictObject({ app: paramNameSchema }),
+    result: result<{ readonly app: string; readonly releases: readonly Release[] }>(),
+    run: async ({ node }, { app }) => {
+      const held = versionOf(node);
+      return held.ok ? { ok: true, value: { app, releases: await releasesOf(node, app) } } : held;
+    },
+  }),
+  /** Publishes the values of an earlier version again. Changing groups needs `admin`. */
+  '/grove/revert': method({
+    role: 'publish',
+    params: revertParams,
+    result: result<Reverted>(),
+    run: revertSettings,
+  }),
+  /** Takes back what one version changed: the newest, `seq`, or the one that fails on a member. Changing groups needs `admin`. */
+  '/grove/undo': method({
+    role: 'publish',
+    params: undoParams,
+    result: result<Undone>(),
+    run: undoVersion,
+  }),
+  /** Publishes an earlier release of an app. Default: the last good one, at the one place where the app is set. */
+  '/grove/rollback': method({
+    role: 'publish',
+    params: rollbackParams,
+    result: result<RolledBack>(),
+    run: async (call, request) => {
+      const done = await rollBack(call, request);
+      if (!done.ok) return done;
+      return {
+        ok: true,
+        value: { ...done.value, changes: done.value.changes.map((one) => withChangedFiles(call, one)) },
+      };
+    },
+  }),
+};

@@ -1,0 +1,33 @@
+/** The answers about the history and the ways back. */
+import type { AskedBy, HistoryEntry } from '../../../operator/results.ts';
+import type { ValueSource } from '../../../operator/settings/types.ts';
+import type { HistoryChange } from '../../../protocol/types.ts';
+import type { JudgedRelease, Release } from '../../apps/methods/fleet-results.ts';
+import type { Published } from '../../rollouts/methods/publish/results.ts';
+
+export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
+  readonly changes: readonly ListedChange[];
+}
+
+export type ListedChange = HistoryChange & {
+  readonly old_release?: JudgedRelease;
+  readonly new_release?: JudgedRelease;
+  /** In a rollback: the carried files that change, as lines for a person. */
+  readonly file_lines?: readonly string[];
+};
+
+export interface RolledBack extends Published {
+  readonly changes: readonly ListedChange[];
+  readonly release: Release;
+  /** The release that was in force at the place. */
+  readonly replaced?: Release;
+  readonly place: ValueSource;
+  /** The releases that the place had after `release`, newest first. `text` names the release and the reason. */
+  readonly passed_over?: readonly {
+    readonly release: Release;
+    readonly reason: 'failed' | 'never-ran' | 'unpromoted' | 'taken-back';
+    readonly text: string;
+  }[];
+  /** The leader does not know whether `release` worked at the place. A finding says so. */
+  readonly unproven?: true;
+}
