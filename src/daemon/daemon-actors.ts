@@ -11,13 +11,9 @@ import {
   whenStoreFails,
 } from '../../actors/index.ts';
 import { failingChildren } from '../../machines/index.ts';
-import type { DeployNodeStore } from '../deploy/store/index.ts';
-import type { DeploySystem } from '../deploy/system.ts';
-import type { NodeControl, Problem } from '../operator/index.ts';
-import { failingDaemonActors } from '../../machines/index.ts';
-import type { ChildName } from '../../machines/supervisor/supervisor-context.ts';
 import type { DeployNode } from '../deploy/method.ts';
 import type { DeployNodeStore } from '../deploy/store/index.ts';
+import type { DeploySystem } from '../deploy/system.ts';
 import type { Problem } from '../operator/index.ts';
 import { versionOf } from '../operator/index.ts';
 import type { Clock, Signer } from '../ports/index.ts';
@@ -85,9 +81,9 @@ export function daemonActors(
     revokedListed: {
       logic: false,
       problems: () => {
-        const notes = store.notes();
-        const held = notes.membersBack && versionOf(served);
-        const labels = held?.ok ? revokedListed(notes, held.value).map(({ label }) => label) : [];
+        const back = store.note(membersBackNote);
+        const held = back && versionOf(served);
+        const labels = held?.ok ? revokedListed(back, held.value).map(({ label }) => label) : [];
         return labels.length === 0 ? [] : [problemOf('revoked-listed', labels)];
       },
     },

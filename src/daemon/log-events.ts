@@ -3,7 +3,6 @@
 import type { GroveSystem } from '../../actors/index.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import type { DeployEvent } from '../deploy/machine/deploy-events.ts';
-import type { NodeControl } from '../operator/index.ts';
 import { shortFingerprint } from '../protocol/index.ts';
 import type { NodeLog } from './log.ts';
 

@@ -26,11 +26,11 @@ import type { PeerStatus } from '../operator/served-node.ts';
 import type { RouteView, TreeView } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 
-export type { EventType } from './event-types.ts';
 export type { MethodName, RequestOf, ResultOf } from '../daemon/methods/index.ts';
 export type { RolloutSentence, SharedFailure } from '../deploy/rollouts/methods/results.ts';
 export type { TrialStatus } from '../deploy/trials/methods/results.ts';
 export type { GroveState, GroveStatus, PeerStatus } from '../operator/served-node.ts';
+export type { EventType } from './event-types.ts';
 export type { HistoryChange, Json, RequestActor };
 
 export const contractVersion = 1;

@@ -1,15 +1,9 @@
 /** Reads the state of the grove from the snapshots of the running actors. */
 
 import type { ActorRefFrom } from 'xstate';
-import { noticesOf, relayStateOf, treeStateOf } from '../../actors/index.ts';
+import { namedVersion, noticesOf, relayStateOf, treeStateOf } from '../../actors/index.ts';
 import { type peerMachine, peerName } from '../../machines/index.ts';
 import { bookOf } from '../deploy/rollouts/actors/member-verdicts.ts';
-import { ByFingerprint, type RelayState } from '../protocol/index.ts';
-import type { Payload } from '../protocol/types.ts';
-import type { GroveState } from './index.ts';
-import type { ControlSources } from './node-view.ts';
-import { bookOf, namedVersion, noticesOf, relayStateOf, treeStateOf } from '../../actors/index.ts';
-import { type peerMachine, peerName } from '../../machines/index.ts';
 import { ByFingerprint, payloadView, type RelayState, refusalOf } from '../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../protocol/types.ts';
 import type { NodeView } from './node-view.ts';

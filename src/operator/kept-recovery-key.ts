@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { keyPlaceInHistory, storedKeyOrigin } from '../../actors/index.ts';
+import { keyPlaceInHistory, recoveryKeyPlaceNote, storedKeyOrigin } from '../../actors/index.ts';
 import { createFileDurably, isCode, syncDirectory, writeReason } from '../files/index.ts';
 import {
   recoveryFileName,
@@ -45,7 +45,7 @@ export function withRecoveryKey(parts: NodeView, change: Change): Result<Change,
 export function forgetRecoveryKey(parts: NodeView): void {
   const kept = keptRecoveryKey(parts);
   // The note comes first: after a crash in between, the file alone keeps the problem.
-  parts.store.keepNotes({ recoveryKeyPlace: 'out' });
+  parts.store.keepNotes(recoveryKeyPlaceNote.of('out'));
   parts.system.reportFacts();
   if (kept === null) return;
   rmSync(kept.path);

@@ -1,7 +1,4 @@
 /** Who could lead next: the keys that can still take the grove, and whether a candidate is heard. */
-import { isFollowed, noticesOf } from '../../actors/index.ts';
-import { routeTo } from '../deploy/apps/methods/diagnose.ts';
-import { verdictsOf } from '../deploy/rollouts/actors/member-verdicts.ts';
 import type { GroveStore } from '../ports/index.ts';
 import { type GrantedLine, grantedLines, leadingRights, payloadView } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';

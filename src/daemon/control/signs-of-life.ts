@@ -1,8 +1,9 @@
 /** Asks members whether they still run, before a change of leaders relies on them. */
 
-import { isFollowed, noticesOf, verdictsOf } from '../../../actors/index.ts';
+import { isFollowed, noticesOf } from '../../../actors/index.ts';
 import { routeTo } from '../../deploy/apps/methods/diagnose.ts';
 import type { DeployView } from '../../deploy/method.ts';
+import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
 import { connectedPeers, isTrueSoon, wasHeard } from '../../operator/index.ts';
 import { signOfLife } from '../../protocol/index.ts';
 

@@ -2,7 +2,6 @@
 
 import { assignedDefinition } from '../../deploy/apps/index.ts';
 import { fetchTroubleOf } from '../../deploy/files/actors/fetch-progress.ts';
-import { currentPayload, knownReports } from '../../operator/grove-view.ts';
 import type { Advice, Problem } from '../../operator/index.ts';
 import { currentPayload, knownReports } from '../../operator/index.ts';
 import { appOfParam, appValues, problemOf, unheldSources } from '../../protocol/index.ts';

@@ -2,12 +2,9 @@
 
 import { dismissedLossesNote } from '../../../actors/index.ts';
 import { openHealing } from '../../deploy/apps/actors/healed-apps.ts';
-import { currentPayload, knownReports } from '../../operator/grove-view.ts';
-import type { Problem, ResultOf } from '../../operator/index.ts';
-import type { ControlSources } from '../../operator/node-view.ts';
-import { openHealing } from '../../../actors/index.ts';
 import type { Dismissed, Problem } from '../../operator/index.ts';
 import { currentPayload, knownReports } from '../../operator/index.ts';
+import { lostWritesNote } from '../../ports/index.ts';
 import {
   describeLostParts,
   healingOf,

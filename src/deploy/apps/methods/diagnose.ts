@@ -15,8 +15,8 @@ import {
   withFailedRun,
 } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../../protocol/types.ts';
-import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import type { DeployView } from '../../method.ts';
+import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { awaitFirstReports } from '../../rollouts/methods/first-reports.ts';
 import { type JudgedMember, openingText, upstreamOf } from '../../rules.ts';
 import { trialMachineOf } from '../../trials/actors/trial-state.ts';

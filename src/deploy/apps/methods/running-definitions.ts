@@ -1,15 +1,10 @@
 /** Finds the signed definition that an app runs, and names it. A report has only the start of a digest, and none for the assigned definition. */
 
-import type { ControlSources } from '../../../operator/node-view.ts';
-import type { Turns } from '../../../operator/turns.ts';
-import { definitionIn, groupedBy, paramOfApp, shortDigest, valueAt } from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
-import { reportedDefinitions } from '../../releases/actors/reported-definitions.ts';
-import { reportedDefinitions } from '../../../../actors/index.ts';
 import type { Turns } from '../../../operator/turns.ts';
 import { definitionIn, groupedBy, paramOfApp, shortDigest, valueAt } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
 import type { DeployView } from '../../method.ts';
+import { reportedDefinitions } from '../../releases/actors/reported-definitions.ts';
 import { releaseIndex } from '../../releases/methods/release-index.ts';
 import { definitionOutcome, troublesOf } from '../../rules.ts';
 import type { RunningRelease, SignedDefinition } from './fleet-results.ts';

@@ -6,7 +6,6 @@
  * still as that version left it. The result is a new version, which can be undone in turn.
  */
 
-import { verdictsOf } from '../../../../actors/index.ts';
 import { namingTheLeader } from '../../../operator/change.ts';
 import { type Refused, refuse } from '../../../operator/errors.ts';
 import { versionOf } from '../../../operator/grove-view.ts';
@@ -31,6 +30,7 @@ import {
 import type { Payload, Place, Refusal, Result, SettingsEdit } from '../../../protocol/types.ts';
 import { spanText } from '../../../text/index.ts';
 import type { DeployCaller, DeployNode, DeployView } from '../../method.ts';
+import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { editGroups } from '../../rollouts/methods/publish/groups.ts';
 import type { undoParams } from '../../rollouts/methods/publish/params.ts';
 import { publishChange } from '../../rollouts/methods/publish/publish.ts';

@@ -23,7 +23,6 @@ import {
   vanishedWhileTaking,
 } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
-import type { ChangeControl, RestartedMembers, RetriedMembers } from './change-results.ts';
 import type { RestartedMembers, ResumedMembers, RetriedMembers } from './change-results.ts';
 import { awaitFirstReports } from './first-reports.ts';
 

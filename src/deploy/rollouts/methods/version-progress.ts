@@ -1,8 +1,5 @@
 /** How the change of one version stands on the members, for a command that waits. */
 
-import { currentPayload } from '../../../operator/grove-view.ts';
-import type { ControlSources } from '../../../operator/node-view.ts';
-import { verdictsOf } from '../../../../actors/index.ts';
 import { currentPayload, versionOf } from '../../../operator/grove-view.ts';
 import type { ParsedBy } from '../../../operator/method.ts';
 import { entriesDown } from '../../../operator/read-history.ts';
@@ -14,7 +11,6 @@ import { followedBy } from '../../apps/index.ts';
 import type { DeployNode, DeployView } from '../../method.ts';
 import { type GroveNow, judgeChange, judgeRetry } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
-import type { ChangeControl } from './change-results.ts';
 import type { ChangeProgress } from '../rules/change-progress.ts';
 import type { progressParams } from './publish/params.ts';
 

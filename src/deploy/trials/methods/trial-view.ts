@@ -20,8 +20,8 @@ import {
   withoutTrial,
 } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result, Trial } from '../../../protocol/types.ts';
-import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import type { DeployView } from '../../method.ts';
+import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import type { RolloutSentence } from '../../rollouts/methods/results.ts';
 import { type Failure, failuresOfTrial, shareFailures } from '../../rollouts/methods/shared-failures.ts';
 import { bakeLeftMs, endedApps, failsOtherwise, type JudgedMember, keptNames, planOf } from '../../rules.ts';

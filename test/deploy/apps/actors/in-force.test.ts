@@ -5,7 +5,6 @@ import { storedApp } from '../../../../src/deploy/apps/actors/app-values.ts';
 import type { HealthRecords } from '../../../../src/deploy/apps/actors/health-records.ts';
 import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
 import { actuatorName } from '../../../../src/deploy/apps/machine/app-events.ts';
-import { createAppsControl } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { showApp } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';

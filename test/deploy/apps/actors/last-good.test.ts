@@ -2,8 +2,6 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
-import { createAppsControl } from '../../../../src/deploy/apps/methods/app-views.ts';
-import { actorOfApp } from '../../../../machines/index.ts';
 import { showApp } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
