@@ -1,9 +1,8 @@
 /** Reads the state of the grove from the snapshots of the running actors. */
 
 import type { ActorRefFrom } from 'xstate';
-import { namedVersion, noticesOf, relayStateOf, treeStateOf } from '../../actors/index.ts';
+import { bookOf, namedVersion, noticesOf, relayStateOf, treeStateOf } from '../../actors/index.ts';
 import { type peerMachine, peerName } from '../../machines/index.ts';
-import { bookOf } from '../deploy/rollouts/actors/member-verdicts.ts';
 import { ByFingerprint, payloadView, type RelayState, refusalOf } from '../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../protocol/types.ts';
 import type { NodeView } from './node-view.ts';

@@ -1,8 +1,9 @@
 /** Groves behind NAT: links stay, changes arrive, and idle members are quiet. The field bench plays a thousand members. */
 
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { bookOf } from '../../actors/address-book.ts';
 import { waitingPayloadsMax } from '../../actors/links/send-slots.ts';
-import { bookOf, verdictsOf } from '../../src/deploy/rollouts/actors/member-verdicts.ts';
+import { verdictsOf } from '../../src/deploy/rollouts/actors/member-verdicts.ts';
 import { hasAnswered } from '../../src/protocol/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
 import { reachable } from '../../src/simulation/checks/reports-come-in-time.ts';

@@ -1,6 +1,5 @@
 /** Which members a value for the grove or a group reaches, and which keep a value of a narrower level. Pure. */
 
-import type { Published } from '../../deploy/rollouts/methods/publish/results.ts';
 import { ctlStep, isFingerprint, isSealed } from '../../protocol/index.ts';
 import type { Payload, Place, Value } from '../../protocol/types.ts';
 import { naturalOrder } from '../../text/index.ts';
@@ -33,7 +32,11 @@ export function keptValueNotes(grove: Assignments, name: string, on: string | un
 }
 
 /** Adds `keptValueNotes` to the answer to a change of `place`. */
-export function withKeptValues(published: Published, grove: Assignments, { name, on }: Place): Published {
+export function withKeptValues<Published extends { readonly notes?: readonly string[] }>(
+  published: Published,
+  grove: Assignments,
+  { name, on }: Place,
+): Published {
   const kept = keptValueNotes(grove, name, on);
   return kept.length === 0
     ? published

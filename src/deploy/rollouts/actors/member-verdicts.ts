@@ -1,6 +1,7 @@
 /** Collects the node's reports, links and address book, and judges from them whether each member is up to date. */
 
-import type { ActorRefFrom, SnapshotFrom } from 'xstate';
+import type { ActorRefFrom } from 'xstate';
+import { bookOf } from '../../../../actors/address-book.ts';
 import { type Notices, noticesOf } from '../../../../actors/notice-board.ts';
 import type { PayloadCache } from '../../../../actors/payloads/payload-cache.ts';
 import type { supervisorMachine } from '../../../../machines/supervisor/supervisor-machine.ts';
@@ -10,20 +11,10 @@ import { ByFingerprint, detailFields } from '../../../protocol/index.ts';
 import type { DeployResources } from '../../actors/resources.ts';
 import { type GroveVerdicts, judgeGrove, type MemberEvidence } from '../../rules.ts';
 
-type Supervisor = SnapshotFrom<typeof supervisorMachine>;
-
 export type JudgingNode = { readonly cache: PayloadCache } & {
   readonly reporter: DeployResources['reporter'];
   readonly supervisor: ActorRefFrom<typeof supervisorMachine>;
 };
-
-/** The dial loop's address book, by fingerprint. */
-export function bookOf({ children }: Supervisor) {
-  const dialLoop = children.dialLoop?.getSnapshot();
-  return dialLoop !== undefined && 'context' in dialLoop && 'book' in dialLoop.context
-    ? dialLoop.context.book
-    : {};
-}
 
 /** For operators: the verdict on every member, as far as this node can know it. Null outside a grove. */
 export function verdictsOf(node: JudgingNode, clock: Clock): GroveVerdicts | null {

@@ -1,0 +1,11 @@
+/** Reads the dial loop's address book for operators. Actors read the saved one from the notice board. */
+import type { SnapshotFrom } from 'xstate';
+import type { supervisorMachine } from '../machines/supervisor/supervisor-machine.ts';
+
+/** By fingerprint. */
+export function bookOf({ children }: SnapshotFrom<typeof supervisorMachine>) {
+  const dialLoop = children.dialLoop?.getSnapshot();
+  return dialLoop !== undefined && 'context' in dialLoop && 'book' in dialLoop.context
+    ? dialLoop.context.book
+    : {};
+}
