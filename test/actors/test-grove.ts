@@ -12,9 +12,7 @@ import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
 import type { Rollout } from '../../src/deploy/rollouts/methods/results.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
-import type { DeploySystem } from '../../src/deploy/system.ts';
 import { createDeploySystem, type DeploySystem, type DeploySystemOptions } from '../../src/deploy/system.ts';
-import type { Rollout } from '../../src/operator/index.ts';
 import type {
   Clock,
   GroveStore,
