@@ -1,16 +1,10 @@
 /** Carries the dismissal of a loss from the leader to the member that had the loss. See `report-healing.ts`. */
 
-import { declareNote, healingNote } from '../../src/ports/index.ts';
+import { healingNote } from '../../src/ports/index.ts';
 import { dismissedIn, healingOf, type RelayState } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { whenStoreFails } from '../store-failure.ts';
 import type { Reporter } from './reporter.ts';
-
-/** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */
-export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]: string }>(
-  'dismissedLosses',
-  {},
-);
 
 // g[impl healing.dismissed]
 /** The ids for the field `dismissed` of this node's report. */

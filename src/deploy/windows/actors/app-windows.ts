@@ -16,7 +16,7 @@ import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { Timer } from '../../../../actors/timers.ts';
-import { declareNote, rejoinRouteNote } from '../../../ports/index.ts';
+import { rejoinRouteNote } from '../../../ports/index.ts';
 import { parseTimestamp } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { Absence } from '../../apps/actors/absence.ts';
@@ -33,17 +33,7 @@ import {
 } from '../../apps/rules/index.ts';
 import type { AppRow } from '../../ports.ts';
 import { neverOpens } from '../../rules.ts';
-
-interface StoredWait {
-  readonly app: string;
-  readonly param: string;
-  readonly sinceMs: number;
-  /** The hours are `never`. */
-  readonly isFrozen?: boolean;
-}
-
-/** The apps with a change that waits for the window `param`. `sinceMs` is by the wall clock. */
-export const windowWaitsNote = declareNote<readonly StoredWait[]>('windowWaits', []);
+import { windowWaitsNote } from '../ports/window-notes.ts';
 
 export type WindowState =
   | { readonly is: 'open'; readonly untilMs: number }

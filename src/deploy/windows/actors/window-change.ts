@@ -16,7 +16,8 @@ import {
 } from '../../apps/rules/index.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';
-import { type WindowState, windowLookMs, windowWaitsNote } from './app-windows.ts';
+import { windowWaitsNote } from '../ports/window-notes.ts';
+import { type WindowState, windowLookMs } from './app-windows.ts';
 
 type WindowNeeds = Needs<'windows' | 'pace', 'store' | 'clock' | 'signer' | 'secrets'>;
 
