@@ -107,7 +107,6 @@ export function hookRunnerContract(name: string, make: () => HookRunnerUnderTest
             output: '',
             outputTruncated: false,
             leftBehind: false,
-            durationMs: expect.any(Number),
           },
         },
       ]);

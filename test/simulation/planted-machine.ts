@@ -17,7 +17,6 @@ export const machineMistakes = {
       output: '',
       outputTruncated: false,
       leftBehind: false,
-      durationMs: 0,
     };
     let hasWritten = false;
     actions.putFile = (request, done) => {

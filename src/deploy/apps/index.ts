@@ -2,8 +2,8 @@
 
 export { namedZone, systemTimeZone } from '../windows/time-zones.ts';
 export * from '../windows/window-problems.ts';
-export type { ClosableChanges } from './changes/index.ts';
-export { modeInSeal } from './changes/index.ts';
+export type { ClosableChanges } from './changes/app-changes.ts';
+export { modeInSeal } from './changes/contents.ts';
 export * from './definitions/app-signers.ts';
 export { assignedDefinition, followedBy, windowOfApp } from './definitions/assigned-definitions.ts';
 export * from './definitions/check-apps.ts';
@@ -39,7 +39,7 @@ export { withoutLinks } from './host/copies-directory.ts';
 export { type CopyAccess, ownCopies, type WantedCopy } from './host/copy-file.ts';
 export { awaitFileAnswer, followPulse, hasPulse, pulseMs, startPulse } from './host/file-pulse.ts';
 export { createHookRunner } from './host/hook-runner.ts';
-export { openAppChanges, openLedger } from './host/journal-directory.ts';
+export { openAppChanges, openLedger, readIfThere } from './host/journal-directory.ts';
 export { KeptFiles, markOf } from './host/kept-files.ts';
 export { killLeftovers, runsCommand, signalQuietly } from './host/leftover-processes.ts';
 export { proxyVariables } from './host/proxy-variables.ts';

@@ -1,12 +1,3 @@
-/**
- * The files of root's apps in directories of other users, such as Debian's /etc/postgresql.
- *
- * The directory's owner can put a link in place of any name below it, at any moment, so no look beforehand makes it safe for root
- * to work there. Each read, write and deletion is therefore done by a short process that has become that user for good. Wherever a
- * link leads it, it can do only what the user could do anyway. The path decides and not the definition, because an undo or a dropped
- * file has none. `seteuid` would not do: it changes all threads, on which the files of other apps are being written.
- */
-import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -20,7 +11,7 @@ import {
   type TargetFiles,
   type WantedFile,
 } from '../apps/index.ts';
-import { type Account, accountOf, becomeUser, groupsOf } from './accounts.ts';
+import { type Account, accountOf, becomeUser, forkAs, groupsOf } from './accounts.ts';
 import { obstacleForRoot } from './trusted-paths.ts';
 
 export const fileOption = '--file';
@@ -90,23 +81,15 @@ function filesOf(account: Account, program: string): TargetFiles {
 
 /** Resolves when the process has ended, so that no write outlives its order. Never throws. */
 function ask<Asked extends Order>(
-  { name, uid, gid }: Account,
+  account: Account,
   program: string,
   order: Asked,
   keep?: Keep,
 ): Promise<Result<Asked['method']> | Failed> {
-  const failure = (why: string) => failed('file', `${order.path} cannot be used as ${name}: ${why}`);
+  const failure = (why: string) => failed('file', `${order.path} cannot be used as ${account.name}: ${why}`);
   return new Promise<Result<Asked['method']> | Failed>((resolve, reject) => {
     let result: Result<Asked['method']> | Failed = failure('the process was ended before it answered');
-    const child = fork(program, [fileOption, name, `${uid}`, `${gid}`], {
-      cwd: '/',
-      env: {},
-      execArgv: [],
-      stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-      serialization: 'advanced',
-      timeout: orderMsMax,
-      killSignal: 'SIGKILL',
-    });
+    const child = forkAs(account, program, fileOption, { timeout: orderMsMax, killSignal: 'SIGKILL' });
     const end = (last: typeof result) => {
       result = last;
       child.kill('SIGKILL');

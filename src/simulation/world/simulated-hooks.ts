@@ -3,7 +3,7 @@
  * one and answers after the time and with the result that a test sets.
  */
 
-import { createAppChanges } from '../../deploy/apps/changes/index.ts';
+import { createAppChanges } from '../../deploy/apps/changes/app-changes.ts';
 import type { AppSignal } from '../../deploy/apps/rules/app-types.ts';
 import type {
   ActionOutcome,
@@ -197,7 +197,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
         if (cannotStart !== undefined)
           return handler.cannotStart({ kind: 'not_found', message: cannotStart });
         handler.started(this.runs.length);
-        handler.ended(endOf({ exitCode: timedOut ? null : exitCode, timedOut, output, durationMs }));
+        handler.ended(endOf({ exitCode: timedOut ? null : exitCode, timedOut, output }));
       });
     });
     reach(input.operation === 'check' ? 'checking' : isJudge ? 'probing' : 'running');
@@ -214,7 +214,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
     if (noted?.state !== 'running' || this.#host.isDead()) return;
     noted.state = 'cancelled';
     this.#host.programs.stop(id);
-    const end = endOf({ exitCode: null, timedOut: false, output: '', durationMs: 1 });
+    const end = endOf({ exitCode: null, timedOut: false, output: '' });
     this.#host.deliver(() => this.#handlers.get(id)?.ended(end));
   }
 
@@ -311,7 +311,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
   restartUnit(request: RestartRequest, done: (outcome: ActionOutcome<HookEnd>) => void): () => void {
     this.restarted.push(request);
     this.#machine?.restart();
-    const end = endOf({ exitCode: 0, timedOut: false, output: '', durationMs: 1 });
+    const end = endOf({ exitCode: 0, timedOut: false, output: '' });
     return this.#soon(() => done({ ok: true, result: end }));
   }
 
@@ -383,7 +383,7 @@ const keyMissing = {
   reason: { kind: 'key_missing' as const, message: 'the key file is gone: restore it' },
 };
 
-function endOf(end: Pick<HookEnd, 'exitCode' | 'timedOut' | 'output' | 'durationMs'>): HookEnd {
+function endOf(end: Pick<HookEnd, 'exitCode' | 'timedOut' | 'output'>): HookEnd {
   return {
     ...end,
     signal: end.exitCode === null ? 'SIGKILL' : null,

@@ -8,7 +8,7 @@ import { unsupervisedInbox } from '../../../actors/inbox.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
 import { FileWatch } from '../../../src/deploy/apps/actors/file-watch.ts';
 import { storeApp, writeFor } from '../../../src/deploy/apps/actors/phase-writer.ts';
-import { createAppChanges } from '../../../src/deploy/apps/changes/index.ts';
+import { createAppChanges } from '../../../src/deploy/apps/changes/app-changes.ts';
 import { createAppActions, createHookRunner, KeptFiles } from '../../../src/deploy/apps/index.ts';
 import { openDeployStore } from '../../../src/deploy/store/index.ts';
 import { openSecretBox } from '../../../src/keys/secret-box/index.ts';

@@ -298,7 +298,7 @@ describe('a command that nothing ends', () => {
     expect(heard.map(({ type }) => type)).toEqual(['started']);
     manual.advance(1);
     expect(await over).toMatchObject({
-      end: { exitCode: null, signal: null, timedOut: true, leftBehind: true, durationMs: 9_000 },
+      end: { exitCode: null, signal: null, timedOut: true, leftBehind: true },
     });
     await untilDead(pid);
     expect(heard).toHaveLength(2);

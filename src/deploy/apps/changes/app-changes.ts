@@ -2,9 +2,7 @@
 import type { AppChanges, AppTask, ChangeFailure, ChangeHandler, RunningTask } from '../../ports.ts';
 import { change, compare, confirm, forget, prepare, recover, undo } from './change-steps.ts';
 import { diagnose } from './diagnose-steps.ts';
-import { type AppChangesParts, drive, type Steps, TaskRun } from './task-run.ts';
-
-export type { AppChangesParts };
+import { type AppChangesParts, drive, type Ending, TaskRun } from './task-run.ts';
 
 export interface ClosableChanges extends AppChanges {
   /** Cancels every task, and calls `done` when unchecked files are back. */
@@ -28,7 +26,7 @@ export function createAppChanges(parts: AppChangesParts): ClosableChanges {
   function enqueue(
     request: AppTask,
     handler: ChangeHandler,
-    steps: (run: TaskRun) => Steps<ChangeFailure | null>,
+    steps: (run: TaskRun) => Ending,
     queueName = request.definition.name,
   ): RunningTask {
     const run = new TaskRun(

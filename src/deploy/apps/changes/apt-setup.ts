@@ -9,9 +9,7 @@ import { sourceListText } from '../rules/index.ts';
 import { act, ask, updateLists, whenUnlocked } from './apt-programs.ts';
 import { amendNote, openChange, readNote } from './package-note.ts';
 import { keepAptWorking, listPath, type Problem, putList, resolveConflicts } from './source-lists.ts';
-import type { Steps, TaskRun } from './task-run.ts';
-
-type Ending = Steps<ChangeFailure | null>;
+import type { Ending, Steps, TaskRun } from './task-run.ts';
 
 // i[impl app.repositories]
 /** `isChange`: an undo may have to bring the earlier list back. */

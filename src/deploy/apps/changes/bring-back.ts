@@ -30,10 +30,8 @@ import {
   savedFiles,
   writeJournal,
 } from './task-journal.ts';
-import type { Steps, TaskProgress, TaskRun } from './task-run.ts';
+import type { Ending, Steps, TaskProgress, TaskRun } from './task-run.ts';
 import { enableUnit, restoreUnits } from './unit-enablement.ts';
-
-type Ending = Steps<ChangeFailure | null>;
 
 interface Undo extends UndoRequest {
   readonly open: JournalEntry | null;

@@ -3,7 +3,6 @@
 import { encodeBase64 } from '../../../protocol/index.ts';
 import type {
   ActionOutcome,
-  ChangeFailure,
   ChangeRequest,
   CompareRequest,
   Comparison,
@@ -41,10 +40,9 @@ import {
   savedFiles,
   writeJournal,
 } from './task-journal.ts';
-import { type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Ending, plainNews, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type ComparedFile = Comparison['files'][number];
-type Ending = Steps<ChangeFailure | null>;
 
 // g[impl apps.prepare]
 export function* prepare(run: TaskRun, isLastGood = false): Ending {
@@ -64,12 +62,7 @@ function* setUpMachine(run: TaskRun, isLastGood: boolean): Ending {
   const failure = yield* setUpPackages(run, isLastGood);
   if (failure !== null) return failure;
   if (command === undefined) return usesApt(run.definition) ? yield* run.flush('prepare', 'apt') : null;
-  const news = { app: run.app, groveSeq: null, values: {}, changes: [] };
-  const failed = yield* run.changeMachine('prepare', command, {
-    ...news,
-    operation: 'prepare',
-    reason: 'definition',
-  });
+  const failed = yield* run.changeMachine('prepare', command, plainNews(run, 'prepare', 'definition', {}));
   yield* keepAptWorking(run);
   return failed;
 }
@@ -121,14 +114,7 @@ export function* confirm(run: TaskRun, { definition, values, step }: ConfirmRequ
     return unclosed ?? (yield* keepPackages(run));
   }
   const { command = null, http } = definition.confirm ?? {};
-  const news = {
-    app: run.app,
-    operation: 'confirm',
-    reason: 'changed',
-    groveSeq: null,
-    values,
-    changes: [],
-  } as const;
+  const news = plainNews(run, 'confirm', 'changed', values);
   const failure =
     (http === undefined ? null : yield* run.checkHttp(http, values)) ??
     (command === null ? null : yield* run.check(healthCheckName, 'confirm', command, news));

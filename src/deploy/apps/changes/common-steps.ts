@@ -14,10 +14,8 @@ import { droppedFiles, type RemovableFile } from './dropped-files.ts';
 import { remarkedFilesMax } from './placing.ts';
 import { type DraftOptions, draftCopies } from './source-files.ts';
 import { saveOriginals } from './source-store.ts';
-import type { Steps, TaskProgress, TaskRun } from './task-run.ts';
+import type { Ending, Steps, TaskProgress, TaskRun } from './task-run.ts';
 import { enableUnit } from './unit-enablement.ts';
-
-type Ending = Steps<ChangeFailure | null>;
 
 /** In the order of the definition. */
 export function* draftFiles(
@@ -59,21 +57,9 @@ export function saveReplaced(
 }
 
 /** If the commands last received unconfirmed values, the changes are calculated against those values. */
-export function newsOf(
-  run: TaskRun,
-  { operation, reason, groveSeq, values, changes, window, windowEnd }: Omit<HookNews, 'app'>,
-  open: JournalEntry | null,
-): HookNews {
-  const news = run.noteSecrets({
-    app: run.app,
-    operation,
-    reason,
-    groveSeq,
-    values,
-    changes,
-    window,
-    windowEnd,
-  });
+export function newsOf(run: TaskRun, asked: Omit<HookNews, 'app'>, open: JournalEntry | null): HookNews {
+  const { operation, values, changes } = asked;
+  const news = run.noteSecrets({ ...asked, app: run.app });
   const tried = open?.tried ?? null;
   if (tried === null || operation === 'install') return news;
   const since = Object.entries(values).flatMap(([name, new_value]) => {

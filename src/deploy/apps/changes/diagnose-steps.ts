@@ -1,35 +1,28 @@
 /** An app's `diagnose`: its own command, or the facts that `diagnose: true` stands for. */
 
-import type { ChangeFailure, DiagnoseRequest } from '../../ports.ts';
+import type { DiagnoseRequest } from '../../ports.ts';
 import { diagnoseTimeoutMsMax, isCarriedPackage, readPackage } from '../rules/index.ts';
 import { queryCommand } from './apt-programs.ts';
 import { printJournal } from './service-journal.ts';
 import { recordOf } from './source-store.ts';
-import type { Steps, TaskRun } from './task-run.ts';
+import { type Ending, plainNews, type TaskRun } from './task-run.ts';
 
 const journalLines = 200;
 
 // g[impl diagnose.command]
-export function* diagnose(run: TaskRun, request: DiagnoseRequest): Steps<ChangeFailure | null> {
+export function* diagnose(run: TaskRun, request: DiagnoseRequest): Ending {
   const { definition, values, sinceMs } = request;
   const command = definition.diagnose;
   if (command === undefined) return { step: 'check', message: 'the installed definition has no diagnose' };
   if (command === true) return yield* sinceMs === undefined ? printFacts(run) : printJournal(run, request);
-  const news = {
-    app: run.app,
-    operation: 'diagnose',
-    reason: 'operator',
-    groveSeq: null,
-    values,
-    changes: [],
-  } as const;
+  const news = plainNews(run, 'diagnose', 'operator', values);
   const timeout_ms = Math.min(command.timeout_ms, diagnoseTimeoutMsMax);
   return yield* run.command('check', { ...command, timeout_ms }, news, 'diagnose');
 }
 
 // i[impl app.diagnose-built-in]
 /** A stopped unit or a missing program is a finding, and no failure of the diagnosis. */
-function* printFacts(run: TaskRun): Steps<ChangeFailure | null> {
+function* printFacts(run: TaskRun): Ending {
   const sections = Object.entries(sectionsOf(run));
   const timeoutMs = Math.floor(diagnoseTimeoutMsMax / sections.length);
   for (const [title, command] of sections) {

@@ -17,9 +17,7 @@ import { type AppCommand, type AppValues, candidateMark, fileNameOf, type HookNe
 import { type Drafted, draftAll, fileOf, isAsWritten, isSameFile, isWritten } from './drafts.ts';
 import { isAsListed } from './dropped-files.ts';
 import { withStaged } from './source-store.ts';
-import { failureOf, type QuietCheck, type Steps, type TaskRun, wait } from './task-run.ts';
-
-type Ending = Steps<ChangeFailure | null>;
+import { type Ending, failureOf, type QuietCheck, type Steps, type TaskRun, wait } from './task-run.ts';
 
 /**
  * `inPlace`: when all new files are in place, because the check may read the broken file that the candidate replaces.
@@ -30,7 +28,7 @@ type Recheck = 'inPlace' | 'afterOthers';
 export type Rechecks = { readonly [When in Recheck]: Drafted[] };
 
 /** The change that the candidates belong to. */
-interface CheckedChange {
+export interface CheckedChange {
   readonly news: HookNews;
   readonly open: JournalEntry | null;
   /** The targets that the change writes or deletes. */

@@ -11,10 +11,10 @@ import {
 } from '../rules/index.ts';
 import { directoriesOf } from './source-directories.ts';
 import { manifestOf } from './source-store.ts';
-import type { Copy, Steps, TaskRun } from './task-run.ts';
+import type { Copy, Ending, TaskRun } from './task-run.ts';
 
 // i[impl app.given-away]
-export function* refuseGivenAway(run: TaskRun, step: 'prepare' | 'render'): Steps<ChangeFailure | null> {
+export function* refuseGivenAway(run: TaskRun, step: 'prepare' | 'render'): Ending {
   const { definition } = run;
   if (definition.render.every(({ owner }) => owner === undefined)) return null;
   const files = new Map<AppRender, Manifest['files']>();

@@ -7,7 +7,7 @@
  *
  * What must always hold: no undo removes a package that works, or one that the machine had before the change.
  */
-import type { ChangeFailure, EarlierPackage, PackageChange } from '../../ports.ts';
+import type { EarlierPackage, PackageChange } from '../../ports.ts';
 import {
   findPackage,
   isAbsent,
@@ -22,9 +22,8 @@ import { addRepositories, answerDebconf, restoreSourceList } from './apt-setup.t
 import { amendNote, readNote } from './package-note.ts';
 import { installAll, installListed, withListed } from './package-steps.ts';
 import { recordOf } from './source-store.ts';
-import type { Steps, TaskRun } from './task-run.ts';
+import type { Ending, Steps, TaskRun } from './task-run.ts';
 
-type Ending = Steps<ChangeFailure | null>;
 type Altered = EarlierPackage & { readonly now: KnownPackage | undefined };
 
 /** The part of `prepare` before the app's command. */

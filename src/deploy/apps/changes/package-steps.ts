@@ -7,7 +7,7 @@
  */
 
 import { printable } from '../../../protocol/index.ts';
-import type { ChangeFailure, HookEnd, StagedCopy } from '../../ports.ts';
+import type { HookEnd, StagedCopy } from '../../ports.ts';
 import { blocksOfSource } from '../../rules.ts';
 import {
   contentDigest,
@@ -37,9 +37,8 @@ import {
 import { amendNote, openChange, readNote } from './package-note.ts';
 import { keepAptWorking } from './source-lists.ts';
 import { gather, manifestOf, noteInRecord, recordOf, withStaged } from './source-store.ts';
-import type { Steps, TaskRun } from './task-run.ts';
+import type { Ending, Steps, TaskRun } from './task-run.ts';
 
-type Ending = Steps<ChangeFailure | null>;
 /** `source`: of a carried package, the hash of its manifest. */
 type Listed = WantedPackage & { readonly source?: string };
 
@@ -148,10 +147,7 @@ function* readCarried(
 }
 
 /** `rebuilt` are installed again although dpkg has their version. */
-export function* installAll(
-  job: Installation,
-  rebuilt: readonly WantedPackage[] = [],
-): Steps<ChangeFailure | null> {
+export function* installAll(job: Installation, rebuilt: readonly WantedPackage[] = []): Ending {
   const { run } = job;
   function* steps(): Attempt {
     const first = yield* attempt(job);

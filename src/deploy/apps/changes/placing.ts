@@ -38,9 +38,8 @@ import {
 } from './source-directories.ts';
 import { gather } from './source-store.ts';
 import { unwrittenCopy } from './task-ledger.ts';
-import { failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Ending, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 
-type Ending = Steps<ChangeFailure | null>;
 type WantedFile = Pick<EarlierFile, 'target' | 'content' | 'isCopy'>;
 
 /** A source may have thousands of files, and the remarks of a task are stored with it. */

@@ -15,7 +15,14 @@ import {
 } from './common-steps.ts';
 import { type Drafted, fileOf, isRendered, isSameFile } from './drafts.ts';
 import { droppedFiles, noteComing, type RemovableFile } from './dropped-files.ts';
-import { checkApp, checkCandidates, checkFiles, isCheckedBlindly, type Rechecks } from './file-checks.ts';
+import {
+  type CheckedChange,
+  checkApp,
+  checkCandidates,
+  checkFiles,
+  isCheckedBlindly,
+  type Rechecks,
+} from './file-checks.ts';
 import { placeAll, placeKept, removeAll, restoreAll } from './placing.ts';
 import { earlierDirectories } from './source-directories.ts';
 import {
@@ -27,21 +34,15 @@ import {
   readJournal,
   writeJournal,
 } from './task-journal.ts';
-import type { Steps, TaskProgress, TaskRun } from './task-run.ts';
+import type { Ending, Steps, TaskProgress, TaskRun } from './task-run.ts';
 import { enableUnit, findUnit, needsEnabling } from './unit-enablement.ts';
 
-type Ending = Steps<ChangeFailure | null>;
-
 /** What a change has found before it touches the machine. */
-interface Plan {
-  readonly open: JournalEntry | null;
-  readonly news: HookNews;
+interface Plan extends CheckedChange {
   readonly drafts: readonly Drafted[];
   /** The rendered files among the drafts. */
   readonly files: readonly EarlierFile[];
   readonly removable: readonly RemovableFile[];
-  /** The targets that the change writes or deletes. */
-  readonly targets: readonly string[];
   readonly unit: EarlierUnit | null;
   readonly progress: TaskProgress;
   /** A probation follows the change. */

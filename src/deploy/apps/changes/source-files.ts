@@ -27,14 +27,14 @@ import { formerOwnerAbove } from './owner-checks.ts';
 import { isListedLink, refusalBehind } from './placed-links.ts';
 import { sizeLimit, staysEdited } from './site-content.ts';
 import { gather, manifestOf } from './source-store.ts';
-import { type Copy, failedStep, type Steps, type TaskRun } from './task-run.ts';
+import { type Copy, type Ending, failedStep, type Steps, type TaskRun } from './task-run.ts';
 
 /** Neither values nor a template file have a part in a copy. */
 const madeFrom = 'source';
 
 // g[impl copies.directory]
 /** Fills `run.copied` and `run.kept`. If two entries of `render` cover the same file, the entry with the longer target wins. */
-export function* listCopies(run: TaskRun): Steps<ChangeFailure | null> {
+export function* listCopies(run: TaskRun): Ending {
   const [copied, kept] = [new Map<string, Copy>(), new Map<string, Copy>()];
   for (const render of run.definition.render.toSorted(
     (one, other) => one.target.length - other.target.length,

@@ -15,9 +15,7 @@ import type {
 } from '../../ports.ts';
 import { blocksOfFile, type Manifest, type ObjectRef, readManifest } from '../../rules.ts';
 import { contentDigest, neededSources, pinnedSource, tryLaterExitCode } from '../rules/index.ts';
-import { failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
-
-type Ending = Steps<ChangeFailure | null>;
+import { type Ending, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 
 /** The node finds a damaged block only by reading it, so a task goes on asking after the first that it misses. */
 const missedMax = 64;

@@ -2,6 +2,7 @@
  * The ledger of a signed app while one task runs. A source may have 25,000 files, so the ledger is read once, and the entries of copies
  * are written together, before the journal moves on. After a power cut in between, the journal brings the listed files back.
  */
+import { groupedBy } from '../../../protocol/index.ts';
 import type { FileLedger, LedgerFile } from '../../ports.ts';
 import { fileNameOf } from '../rules/index.ts';
 
@@ -13,7 +14,7 @@ export class TaskLedger {
   readonly #app: string;
   readonly #guard: Guard;
   #entries: Map<string, LedgerFile> | undefined;
-  #byName: Map<string, LedgerFile[]> | undefined;
+  #byName: ReadonlyMap<string, readonly LedgerFile[]> | undefined;
   readonly #changes = new Map<string, LedgerFile | null>();
 
   /** Without `ledger` there are no entries, and nothing is noted. */
@@ -41,12 +42,8 @@ export class TaskLedger {
     if (ledger !== undefined && this.#byName === undefined) {
       const entriesOf = (app: string) =>
         app === this.#app ? [...(this.entries?.values() ?? [])] : ledger.read(app);
-      this.#byName = new Map();
-      for (const entry of this.#guard(() => ledger.apps().flatMap(entriesOf)) ?? []) {
-        const name = fileNameOf(entry.target);
-        if (!this.#byName.has(name)) this.#byName.set(name, []);
-        this.#byName.get(name)?.push(entry);
-      }
+      const entries = this.#guard(() => ledger.apps().flatMap(entriesOf)) ?? [];
+      this.#byName = groupedBy(entries, (entry) => fileNameOf(entry.target));
     }
     const namesakes = this.#byName?.get(fileNameOf(target)) ?? [];
     // Skip links that this task has removed from the ledger: the path may now hold the machine's own link.

@@ -56,7 +56,7 @@ import { TaskLedger } from './task-ledger.ts';
 const showTimeoutMs = 10_000;
 
 type Begins = Required<ChangeHandler>['begins'];
-type BeforeRestart = (run: TaskRun) => Steps<ChangeFailure | null>;
+type BeforeRestart = (run: TaskRun) => Ending;
 
 export interface AppChangesParts {
   readonly runner: HookRunner;
@@ -90,6 +90,9 @@ export interface Copy {
 export type QuietCheck = 'passed' | 'failed' | 'unjudged';
 
 export type Steps<Result> = Generator<(resume: (value: unknown) => void) => void, Result, unknown>;
+
+/** Steps that end with their failure, or with null. */
+export type Ending = Steps<ChangeFailure | null>;
 
 /** Waits until `start` calls its argument. */
 export function* wait<Value>(start: (resume: (value: Value) => void) => void): Steps<Value> {
@@ -324,7 +327,7 @@ export class TaskRun {
 
   // i[impl app.steps]
   /** Runs the commands, then the signal or the restart, as far as each is due. The first failure ends them. */
-  *tell(news: HookNews, progress: TaskProgress, beforeRestart: BeforeRestart): Steps<ChangeFailure | null> {
+  *tell(news: HookNews, progress: TaskProgress, beforeRestart: BeforeRestart): Ending {
     const operation = news.operation === 'install' ? 'install' : 'on_change';
     let failure = this.#hasNewUnit(progress) ? yield* this.#reloadUnits(null) : null;
     for (const step of operationSteps(this.definition, operation).filter((one) => isStepDue(one, progress))) {
@@ -342,7 +345,7 @@ export class TaskRun {
     progress: TaskProgress,
     beforeRestart: BeforeRestart,
     { isAnnounced } = { isAnnounced: true },
-  ): Steps<ChangeFailure | null> {
+  ): Ending {
     const { signal, restart } = this.definition;
     if (signal !== null && isStepDue({ kind: 'signal', signal }, progress)) {
       const failure =
@@ -367,7 +370,7 @@ export class TaskRun {
   }
 
   // g[impl apps.migrate]
-  *#migrate(command: AppCommand, news: HookNews, progress: TaskProgress): Steps<ChangeFailure | null> {
+  *#migrate(command: AppCommand, news: HookNews, progress: TaskProgress): Ending {
     // The process that has run `on_change` ran `migrate` before it.
     if (progress.isCommandDone && news.operation === 'on_change') return null;
     const failure =
@@ -388,7 +391,7 @@ export class TaskRun {
   }
 
   // i[impl app.first-undo]
-  *tellFirstUndo(command: AppCommand, news: HookNews, progress: TaskProgress): Steps<ChangeFailure | null> {
+  *tellFirstUndo(command: AppCommand, news: HookNews, progress: TaskProgress): Ending {
     const unloaded = this.#hasNewUnit({ isAfterFailure: true }) ? yield* this.#reloadUnits(null) : null;
     if (unloaded !== null) return unloaded;
     const refusal = this.#begins('command');
@@ -407,7 +410,7 @@ export class TaskRun {
     command: AppCommand,
     news: HookNews,
     { isCommandDone } = { isCommandDone: false },
-  ): Steps<ChangeFailure | null> {
+  ): Ending {
     const what = news.operation;
     const failure = isCommandDone ? null : yield* this.command(step, command, news, what);
     if (failure === null) this.#commandSucceeded();
@@ -415,7 +418,7 @@ export class TaskRun {
   }
 
   /** Waits until the disks have the work of `what`. */
-  *flush(step: AppStepName, what: string, stepTimeoutMs = hookTimeoutMsDefault): Steps<ChangeFailure | null> {
+  *flush(step: AppStepName, what: string, stepTimeoutMs = hookTimeoutMsDefault): Ending {
     const runsOnce = step === 'prepare' || step === 'install';
     if (!runsOnce && this.definition.user === undefined) return null;
     const timeoutMs = runsOnce ? flushTimeoutMs : stepTimeoutMs;
@@ -434,12 +437,7 @@ export class TaskRun {
 
   // i[impl app.checks-shown]
   /** Runs a check or the health check, and lists it under `name` with its own output. */
-  *check(
-    name: string,
-    step: 'check' | 'confirm',
-    command: AppCommand,
-    news: HookNews,
-  ): Steps<ChangeFailure | null> {
+  *check(name: string, step: 'check' | 'confirm', command: AppCommand, news: HookNews): Ending {
     const before = this.#output;
     this.#exit = { exitCode: null, signal: null };
     const what = step === 'check' ? `the ${name}` : 'the command of confirm';
@@ -452,7 +450,7 @@ export class TaskRun {
   }
 
   /** Asks the address of `confirm.http`, and lists the answer as the health check. */
-  *checkHttp(address: string, values: AppValues): Steps<ChangeFailure | null> {
+  *checkHttp(address: string, values: AppValues): Ending {
     const outcome = yield* this.#program<ActionOutcome<number>>((resume) =>
       this.parts.actions.probeHttp({ address, values, timeoutMs: httpProbeTimeoutMs }, resume),
     );
@@ -475,12 +473,7 @@ export class TaskRun {
   }
 
   /** `what` names the command in a message. */
-  *command(
-    step: AppStepName,
-    asked: AppCommand,
-    news: HookNews,
-    what: string = step,
-  ): Steps<ChangeFailure | null> {
+  *command(step: AppStepName, asked: AppCommand, news: HookNews, what: string = step): Ending {
     // The steps before this one may have changed who owns the command's paths.
     const unsafe = this.definition.user !== undefined && this.parts.whyUnsafe?.(asked);
     if (unsafe) return { step, message: `${what} cannot start: ${unsafe}` };
@@ -544,7 +537,7 @@ export class TaskRun {
   }
 
   /** Stops the units whose files are about to be deleted. */
-  *stopUnits(files: readonly string[]): Steps<ChangeFailure | null> {
+  *stopUnits(files: readonly string[]): Ending {
     const outcome = yield* this.#program<ActionOutcome<readonly string[]>>((resume) =>
       this.parts.actions.stopUnits({ id: `${this.#id}-restart`, files }, resume),
     );
@@ -609,7 +602,7 @@ export class TaskRun {
 
   // i[impl app.daemon-reload]
   /** `unit` null: the app has written a unit's file. systemd is not asked then, because it goes by times, and a clock can be wrong. */
-  *#reloadUnits(unit: string | null): Steps<ChangeFailure | null> {
+  *#reloadUnits(unit: string | null): Ending {
     const outcome = yield* this.#program<ActionOutcome<null>>((resume) =>
       this.parts.actions.reloadUnits({ id: `${this.#id}-restart`, unit }, resume),
     );
@@ -621,7 +614,7 @@ export class TaskRun {
     return null;
   }
 
-  *#restart(asked: AppRestart, hasNewUnit: boolean, isAnnounced: boolean): Steps<ChangeFailure | null> {
+  *#restart(asked: AppRestart, hasNewUnit: boolean, isAnnounced: boolean): Ending {
     // An unannounced restart brings the last good state back, whose log explains no failure.
     const before = isAnnounced ? yield* this.#noteStart(asked) : undefined;
     const refusal = this.#begin('restart', isAnnounced ? 'restart' : null);
@@ -689,6 +682,16 @@ export function failureOf(step: AppStepName, outcome: ActionOutcome<unknown>): C
 
 export function failedStep(step: AppStepName, { kind, ...failure }: ActionFailure): ChangeFailure {
   return { step: kind === 'mode' ? kind : step, ...failure };
+}
+
+/** For a command that is about no change of a value. */
+export function plainNews(
+  { app }: TaskRun,
+  operation: HookNews['operation'],
+  reason: HookNews['reason'],
+  values: AppValues,
+): HookNews {
+  return { app, operation, reason, groveSeq: null, values, changes: [] };
 }
 
 /** The new and the old values of secret params. */

@@ -8,9 +8,8 @@
 import { printable } from '../../../protocol/index.ts';
 import type { ChangeFailure, EarlierUnit } from '../../ports.ts';
 import { fullUnitName } from '../rules/index.ts';
-import type { Steps, TaskRun } from './task-run.ts';
+import type { Ending, Steps, TaskRun } from './task-run.ts';
 
-type Ending = Steps<ChangeFailure | null>;
 type Enablement = Steps<{ readonly name: string; readonly enablement: string } | ChangeFailure>;
 
 /** Enough for a stop that systemd has to force. */

@@ -10,6 +10,8 @@ export interface Failed {
   readonly failure: ActionFailure;
 }
 
+export const succeeded = { ok: true, result: null } as const;
+
 export function failed(kind: ActionFailure['kind'], message: string): Failed {
   return { ok: false, failure: { kind, message: printable(message, shownCharactersMax) } };
 }

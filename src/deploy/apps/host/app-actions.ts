@@ -10,7 +10,7 @@ import type {
   RestartRequest,
   StopUnitsRequest,
 } from '../../ports.ts';
-import { deliver, failed } from './action-failure.ts';
+import { deliver, failed, succeeded } from './action-failure.ts';
 import { flushDisks } from './flush-disks.ts';
 import { probeHttp } from './http-probe.ts';
 import type { KeptFiles } from './kept-files.ts';
@@ -123,8 +123,8 @@ function reloadUnits(
   let cancel = run(showCommand(unit ?? unitOfSystemd, ['NeedDaemonReload']), (shown) => {
     if (!shown.ok && shown.failure.kind === 'timeout') return done(shown);
     const answer = shown.ok ? /^NeedDaemonReload=(yes|no)$/m.exec(shown.result.output)?.[1] : undefined;
-    if (answer === undefined || (answer === 'no' && unit !== null)) return done({ ok: true, result: null });
-    cancel = run([...systemctl, 'daemon-reload'], (end) => done(end.ok ? { ok: true, result: null } : end));
+    if (answer === undefined || (answer === 'no' && unit !== null)) return done(succeeded);
+    cancel = run([...systemctl, 'daemon-reload'], (end) => done(end.ok ? succeeded : end));
   });
   return () => cancel();
 }

@@ -25,16 +25,16 @@ import type {
   StagedCopy,
 } from '../../ports.ts';
 import { blockBytes, blocksOfFile, type ObjectRef } from '../../rules.ts';
-import { differenceOfCopy } from '../changes/index.ts';
+import { differenceOfCopy } from '../changes/contents.ts';
 import { commandPaths } from '../definitions/command-paths.ts';
 import { debianArchitecture, someFileOf } from '../rules/index.ts';
-import { failed, failedFile } from './action-failure.ts';
-import { type BlockAt, type CopyAccess, rightsOf, type TakeBlock, writeBlocks } from './copy-file.ts';
+import { failed, failedFile, succeeded } from './action-failure.ts';
+import { type BlockAt, type CopyAccess, type TakeBlock, writeBlocks } from './copy-file.ts';
 import { canOwnDirectories, ownerOf } from './file-owner.ts';
 import { noteProgress } from './file-pulse.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { readMadeFrom } from './render-file.ts';
-import { sealOf, syncDirectory, type TargetFiles, temporaryOf } from './replace-file.ts';
+import { rightsOf, sealOf, syncDirectory, type TargetFiles, temporaryOf } from './replace-file.ts';
 import { shareOf } from './shares.ts';
 
 export interface CopiesOptions {
@@ -54,7 +54,6 @@ const recordName = 'record.json';
 /** A file system commits the flushes that wait together in one step. */
 const flushesAtOnce = 16;
 const looksPerTurn = 256;
-const succeeded = { ok: true, result: null } as const;
 
 export function openCopies(options: CopiesOptions): AppCopies {
   const { app, directory, candidates, kept, filesAt, copiesAt } = options;

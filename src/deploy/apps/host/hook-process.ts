@@ -40,7 +40,6 @@ export class HookProcess {
   readonly #gone: () => void;
   readonly #output = new HookOutput(hookOutputBytesMax);
   readonly #timers = new Set<unknown>();
-  readonly #startedAt: number;
   /** Null once nobody listens any more. */
   #handler: HookHandler | null;
   #child: ChildProcess | null = null;
@@ -61,7 +60,6 @@ export class HookProcess {
     this.#mark = options.mark;
     this.#searchPath = options.environment.PATH;
     this.#gone = options.gone;
-    this.#startedAt = options.clock.monotonicMs();
     this.#start(options);
   }
 
@@ -78,12 +76,7 @@ export class HookProcess {
   /** The handler hears nothing more; the process is stopped. Idempotent. */
   cancel(): void {
     this.#handler = null;
-    this.#stop();
-  }
-
-  /** Stops the process group. The handler still receives the result. Idempotent. */
-  stop(): void {
-    this.#stop();
+    this.stop();
   }
 
   #start(options: HookProcessOptions): void {
@@ -156,10 +149,11 @@ export class HookProcess {
   #late(): void {
     if (this.#end !== null) return;
     this.#timedOut = true;
-    this.#stop();
+    this.stop();
   }
 
-  #stop(): void {
+  /** Stops the process group. The handler still receives the result. Idempotent. */
+  stop(): void {
     if (this.#isStopping || this.#isOver) return;
     this.#isStopping = true;
     if (this.#end === null) {
@@ -231,7 +225,6 @@ export class HookProcess {
       timedOut: this.#timedOut,
       ...this.#output.keep(this.#run.secrets),
       leftBehind: this.#leftBehind,
-      durationMs: Math.round(this.#clock.monotonicMs() - this.#startedAt),
     };
     const handler = this.#release();
     handler?.ended(end);

@@ -20,7 +20,8 @@ import type {
   PackageNote,
   PackageNotes,
 } from '../../ports.ts';
-import { type AppChangesParts, type ClosableChanges, createAppChanges } from '../changes/index.ts';
+import { type ClosableChanges, createAppChanges } from '../changes/app-changes.ts';
+import type { AppChangesParts } from '../changes/task-run.ts';
 import { pathsOfCommand } from '../definitions/command-paths.ts';
 import { failed, failedFile } from './action-failure.ts';
 import { type AppActionsOptions, createAppActions } from './app-actions.ts';
@@ -277,7 +278,7 @@ function appsIn(directory: string): readonly string[] {
   return names.flatMap((name) => /^(.+)\.json$/.exec(name)?.[1] ?? []);
 }
 
-function readIfThere(path: string): string | null {
+export function readIfThere(path: string): string | null {
   try {
     return readFileSync(path, 'utf8');
   } catch (error) {

@@ -2,20 +2,19 @@
  * Watches files through their directories and reports possible changes. Events can be missing, for example when a
  * directory is replaced, so callers also compare the files at intervals.
  */
+
 import { type FSWatcher, watch } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
+import { groupedBy } from '../../../protocol/index.ts';
 import { shareOf } from './shares.ts';
 
 /** The system allows a user a few thousand, for all programs together. */
 const directoriesMax = 256;
 
 export function watchFiles(paths: readonly string[], changed: (path: string) => void): () => void {
-  const directories = new Map<string, Set<string>>();
-  for (const path of paths) {
-    const names = directories.get(dirname(path)) ?? new Set();
-    directories.set(dirname(path), names.add(basename(path)));
-  }
-  const watchers = [...directories].slice(0, directoriesMax).flatMap(([directory, names]): FSWatcher[] => {
+  const directories = groupedBy(paths, dirname);
+  const watchers = [...directories].slice(0, directoriesMax).flatMap(([directory, files]): FSWatcher[] => {
+    const names = new Set(files.map((path) => basename(path)));
     // `watch` looks the directory up synchronously.
     if (shareOf(resolve(directory)) !== null) return [];
     try {

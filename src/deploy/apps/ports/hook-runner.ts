@@ -72,7 +72,6 @@ export interface HookEnd {
   readonly outputTruncated: boolean;
   /** Processes outlived the program, in its group (those were killed) or holding its output. Not a failure. */
   readonly leftBehind: boolean;
-  readonly durationMs: number;
 }
 
 export interface HookHandler {
