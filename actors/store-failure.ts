@@ -16,6 +16,16 @@ export function whenStoreFails<Answer>(attempt: () => Answer, failed: (detail: s
   }
 }
 
+/** Why the store has failed during `attempt`; null if it has not. */
+export function storeFailureOf(attempt: () => void): string | null {
+  try {
+    attempt();
+    return null;
+  } catch (error) {
+    return storeFailureDetail(error);
+  }
+}
+
 /** The text of a store error for events and operators. */
 export function storeFailureDetail(error: unknown): string {
   if (isStoreError(error)) return error.message;

@@ -41,7 +41,7 @@ interface FileDifference {
   readonly diff: string | null;
 }
 
-interface AppDifference {
+export interface AppDifference {
   readonly app: string;
   readonly files: readonly FileDifference[];
   /** The unit that ought to run and does not. */
@@ -50,7 +50,7 @@ interface AppDifference {
   readonly runs: readonly string[];
 }
 
-interface AppPreview extends Omit<AppDifference, 'unit'> {
+export interface AppPreview extends Omit<AppDifference, 'unit'> {
   readonly created: boolean;
   /** Fields of the definition that change. */
   readonly changed: readonly string[];

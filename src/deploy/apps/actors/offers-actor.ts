@@ -33,13 +33,8 @@ type Round = OffersNeeds & { readonly assignments: AssignmentStore };
 type OpenAssignment = Exclude<Assignment, { is: 'taken' | 'withdrawn' }>;
 
 // g[impl signed.offered]
-export function offerDefinitionsActor({
-  ports,
-  files,
-  log,
-  reporter,
-  fetches,
-}: OffersNeeds & Needs<'reporter' | 'fetches', never>) {
+export function offerDefinitionsActor(needs: OffersNeeds & Needs<'reporter' | 'fetches', never>) {
+  const { ports, files, log, reporter, fetches } = needs;
   return callbackActor<{ type: string }, Record<never, never>>(({ sendBack, self, system, inbox }) => {
     const { assignments } = ports.store.apps;
     const round = { ports, files, log, assignments };

@@ -1,7 +1,8 @@
 /** Runs an operation of an app through the port for changes: a change, an undo, `prepare` or `install`. */
 
+import type { EventObject } from 'xstate';
 import { callbackActor, type Inbox } from '../../../../actors/inbox.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import { storeFailureOf, whenStoreFails } from '../../../../actors/store-failure.ts';
 import { assert } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type {
@@ -52,7 +53,6 @@ import { proposeStep } from './phase-writer.ts';
 import { type LogReading, serviceSteps } from './service-logs.ts';
 import { Slots } from './slots.ts';
 
-type NoEvent = { type: string };
 type RunNeeds = Needs<
   'asks' | 'outcomes' | 'pace' | 'probes' | 'log' | 'windows' | 'fetches' | 'serviceLogs',
   'store' | 'clock' | 'changes' | 'actions' | 'secrets'
@@ -80,12 +80,7 @@ export function taskId(operation: number): string {
 }
 
 /** Before a change with `check` or `confirm`: waits for the app's turn, probes the link, and tells the app that the change begins. */
-export function prepareOperationActor({
-  ports,
-  outcomes,
-  pace,
-  probes,
-}: Needs<'outcomes' | 'pace' | 'probes', 'store' | 'secrets'>) {
+export function prepareOperationActor({ ports, outcomes, pace, probes }: RunNeeds) {
   return callbackActor<OperationCancel, RunInput>(
     ({ input: { app, operation }, sendBack, receive, self, inbox }) => {
       const row = storedApp(ports, app);
@@ -240,7 +235,7 @@ function superseded(outcome: OperationOutcome): OperationOutcome {
 
 /** Cleans up the running commands and half-written files that a previous process of this node left. */
 export function stopLeftoversActor({ ports, log }: Needs<'log', 'store' | 'changes'>) {
-  return callbackActor<NoEvent, LeftoversInput>(({ input: { app, leftovers }, sendBack, inbox }) => {
+  return callbackActor<EventObject, LeftoversInput>(({ input: { app, leftovers }, sendBack, inbox }) => {
     const { definition } = storedApp(ports, app);
     let left = leftovers.length;
     const done = ({ failure, remarks }: ChangeOutcome) => {
@@ -285,25 +280,18 @@ function beginOperation(
   const startedMs = clock.monotonicMs();
   const row = storedApp(needs.ports, app);
   const window = windowNews(needs, row);
-  const note = (write: () => void) =>
-    whenStoreFails<string | null>(
-      () => {
-        write();
-        return null;
-      },
-      (detail) => detail,
-    );
   // Without this note, a unit that restarts the node itself would be restarted for ever.
-  const noteRestart = () => note(() => store.apps.noteRestart(operation.id));
+  const noteRestart = () => storeFailureOf(() => store.apps.noteRestart(operation.id));
   const noteExit = () =>
-    note(() => store.apps.noteExit(operation.id, endsWithCommand(needs, row, operation)));
+    storeFailureOf(() => store.apps.noteExit(operation.id, endsWithCommand(needs, row, operation)));
   let hasExitedWell = false;
   let step: 'migrate' | 'command' | 'restart' | null = null;
   let stepBegunMs = startedMs;
   let isCancelled = false;
   // Noted before the next step, which may end the node.
   const passStep = () => {
-    const detail = step === 'migrate' ? note(() => noteMigrated(store, targetDefinition(row))) : null;
+    const detail =
+      step === 'migrate' ? storeFailureOf(() => noteMigrated(store, targetDefinition(row))) : null;
     if (detail !== null) needs.log.warn('a migration could not be noted', { app, detail });
   };
   const isRestartingNode = () =>
@@ -522,13 +510,11 @@ function undoRequest(
     // g[impl restore.failed]
     omitsCommand: row.restored?.isOutdated,
   };
-  const changes = news.changes.map(({ name, old_value, new_value }) => {
-    return {
-      name,
-      old_value: new_value,
-      new_value: good.values === null ? old_value : (good.values[name] ?? null),
-    };
-  });
+  const changes = news.changes.map(({ name, old_value, new_value }) => ({
+    name,
+    old_value: new_value,
+    new_value: good.values === null ? old_value : (good.values[name] ?? null),
+  }));
   const reason = phase.is === 'mending' && phase.failures === 0 && !isAfterPrepare ? 'drift' : 'undo';
   return { ...news, ...good, reason, changes, ...(migratesInUndo(row) && { migrates: true }) };
 }

@@ -3,13 +3,22 @@
 
 import type { RequestActor } from '../../../protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
-import type { AppRow, NewOperation, OperationRow } from '../../ports.ts';
+import type { AppRow, MappingRow, NewOperation, OperationRow } from '../../ports.ts';
 import { type AppAsk, type AppPhase, isUnderWay } from '../rules/index.ts';
 
 // g[impl actuation.actor]
 /** The actor that is recorded for a change by the grove. */
 export function groveActor(groveId: string, seq: number): RequestActor {
   return { kind: 'grove', id: groveId, display: `grove:${seq}` };
+}
+
+export function mappingEvent(
+  type: 'grove.mapping-created' | 'grove.mapping-removed',
+  app: string,
+  { appParam, groveParam }: Pick<MappingRow, 'appParam' | 'groveParam'>,
+  actor: RequestActor | undefined,
+): DeployEvent {
+  return { type, app, app_param: appParam, grove_param: groveParam, ...(actor && { actor }) };
 }
 
 export function operationStarted(app: string, id: number, operation: NewOperation): DeployEvent {

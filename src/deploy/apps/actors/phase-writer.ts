@@ -66,7 +66,7 @@ export function proposeStep(
 }
 
 // g[impl apps.phase]
-export function phaseActions(needsOf: NeedsOf, arrowsOf = checkedArrows) {
+export function phaseActions(needsOf: NeedsOf) {
   const action = enqueueActions<
     PhaseContext,
     AppEvent,
@@ -82,7 +82,7 @@ export function phaseActions(needsOf: NeedsOf, arrowsOf = checkedArrows) {
   /** Stores the step if the statechart allows its transitions, and then raises their events. */
   function advance(self: AnyActorRef, write: AppWrite, raise: (event: AppEvent) => void): StepAnswer {
     const { apps, log } = needsOf(self.system);
-    const events = arrowsOf(self, write, log);
+    const events = checkedArrows(self, write, log);
     const answer = tryToStore(apps, write);
     if (answer.ok) for (const event of events) raise(event);
     return answer;
@@ -102,28 +102,18 @@ export function phaseActions(needsOf: NeedsOf, arrowsOf = checkedArrows) {
       );
     }),
     // A failed write is only logged: files are compared again, and the wait for a retry goes on.
-    storeFinding: action(
-      ({
-        context: {
-          seed: { app },
-        },
-        event,
-        self,
-        system,
-        enqueue,
-      }) => {
-        const { apps, log } = needsOf(system);
-        const warn = (detail: string) =>
-          void log.warn('a finding about an app could not be stored', { app, detail });
-        const row = whenStoreFails<AppRow | null | undefined>(() => apps.app(app), warn);
-        const write = row && writeFor(row, event as AppFinding);
-        if (!write) return;
-        const answer = advance(self, write, enqueue.raise);
-        if (!answer.ok) warn(answer.reason);
-        else if (write.bringsWork)
-          enqueue.sendTo('worker', { type: 'app.work', params: [] } satisfies AppWork);
-      },
-    ),
+    storeFinding: action(({ context, event, self, system, enqueue }) => {
+      const { app } = context.seed;
+      const { apps, log } = needsOf(system);
+      const warn = (detail: string) =>
+        void log.warn('a finding about an app could not be stored', { app, detail });
+      const row = whenStoreFails<AppRow | null | undefined>(() => apps.app(app), warn);
+      const write = row && writeFor(row, event as AppFinding);
+      if (!write) return;
+      const answer = advance(self, write, enqueue.raise);
+      if (!answer.ok) warn(answer.reason);
+      else if (write.bringsWork) enqueue.sendTo('worker', { type: 'app.work', params: [] } satisfies AppWork);
+    }),
   };
 }
 

@@ -22,6 +22,7 @@ import { readApp } from './app-values.ts';
 import { rivalsOf, type VerifiedDefinitions } from './file-owners.ts';
 import { groveValueOf, pendingValues } from './grove-value.ts';
 import { openCopy } from './last-good.ts';
+import { mappingEvent } from './operator-events.ts';
 
 type RedefineNeeds = Needs<never, 'store' | 'signer' | 'secrets' | 'actions'>;
 
@@ -175,11 +176,8 @@ export function targetProblem(
   for (const { outer, inner } of nestedTargets([definition, ...others], actions.placeOf)) {
     if (outer.app !== app && inner.app !== app) continue;
     const message = `${inner.target} of the app ${inner.app} lies in ${outer.target}, which the app ${outer.app} writes: put both into one app, or take another place`;
-    return {
-      code: 'requirements_invalid',
-      message,
-      details: { app, target: inner.target, owner: outer.app === app ? inner.app : outer.app },
-    };
+    const owner = outer.app === app ? inner.app : outer.app;
+    return { code: 'requirements_invalid', message, details: { app, target: inner.target, owner } };
   }
   const places = new Set(before.map(({ target }) => actions.placeOf(target)));
   const found = sharedTargets([definition, ...others], actions.placeOf).find(
@@ -207,11 +205,7 @@ export function redefinitionEvents(
   const { fields, mapped, unmapped } = redefinition;
   return [
     { type: 'AppChanged', app, fields, actor },
-    ...unmapped.map(({ appParam, groveParam }): DeployEvent => {
-      return { type: 'grove.mapping-removed', app, app_param: appParam, grove_param: groveParam, actor };
-    }),
-    ...mapped.map(({ appParam, groveParam }): DeployEvent => {
-      return { type: 'grove.mapping-created', app, app_param: appParam, grove_param: groveParam, actor };
-    }),
+    ...unmapped.map((one) => mappingEvent('grove.mapping-removed', app, one, actor)),
+    ...mapped.map((one) => mappingEvent('grove.mapping-created', app, one, actor)),
   ];
 }

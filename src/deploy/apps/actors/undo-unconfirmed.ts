@@ -46,6 +46,7 @@ import {
   settledPhase,
   undoing,
 } from '../rules/index.ts';
+import { forgetJournal } from './change-actor.ts';
 import { ChangePace } from './change-pace.ts';
 import { filesOfOthers } from './file-owners.ts';
 import { lateFailure } from './health-check.ts';
@@ -214,14 +215,7 @@ function actorsOnRecord(
       unconfirmedAppsNote.of(unconfirmedApps?.filter(isOther) ?? null),
       isWithdrawn ? lostAppsNote.of(lostApps?.filter(isOther) ?? null) : {},
     );
-    if (!isWithdrawn) return;
-    changes.forget(
-      { id: 'forget', definition },
-      {
-        done: ({ failure }) =>
-          failure && log.warn('the journal of a removed app stays', { app: name, detail: failure.message }),
-      },
-    );
+    if (isWithdrawn) forgetJournal(needs, definition);
   }
 
   return {

@@ -1,5 +1,5 @@
 /** What one definition makes of one member's values, by the rules that the member itself applies, and what is wrong with the result. */
-import { isSealed, memberLabelName, secretMark, utf8Length } from '../../../protocol/index.ts';
+import { isSealed, memberLabelName, memoized, secretMark, utf8Length } from '../../../protocol/index.ts';
 import type { SealedValue, Value } from '../../../protocol/types.ts';
 import { windowProblems } from '../../windows/window-problems.ts';
 import type { AppDefinition, AppParam, AppValues } from '../rules/app-types.ts';
@@ -7,7 +7,7 @@ import { type AppProblem, boundValueProblem, commandsOf, hookValuesBytesMax } fr
 import { fillHttpAddress } from './http-address.ts';
 import { fillTemplate } from './template.ts';
 import { switchDoubt } from './template-doubts.ts';
-import { readTemplate, type Template } from './template-syntax.ts';
+import { readTemplate } from './template-syntax.ts';
 
 interface ResolvedParam {
   readonly name: string;
@@ -112,24 +112,13 @@ function addressProblems(
 }
 
 /** By definition, which never changes. Each is filled in for many members. */
-const templates = new WeakMap<
-  AppDefinition,
-  readonly { readonly target: string; readonly template: Template }[]
->();
-
-function templatesOf(definition: AppDefinition) {
-  const known =
-    templates.get(definition) ??
-    definition.render.flatMap(({ target, template }) => {
-      const read = readTemplate(
-        template ?? '',
-        definition.params.map(({ name }) => name),
-      );
-      return read.ok ? [{ target, template: read.value }] : [];
-    });
-  templates.set(definition, known);
-  return known;
-}
+const templatesOf = memoized(({ render, params }: AppDefinition) => {
+  const names = params.map(({ name }) => name);
+  return render.flatMap(({ target, template }) => {
+    const read = readTemplate(template ?? '', names);
+    return read.ok ? [{ target, template: read.value }] : [];
+  });
+});
 
 function templateProblems(
   definition: AppDefinition,

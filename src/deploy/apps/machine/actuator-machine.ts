@@ -223,13 +223,7 @@ export function actuatorEventOf(news: ChildNews): SupervisorToActuator | null {
   return { type: 'params.changed', seq: news.seq, ...(mayAssign && { mayAssign }) };
 }
 
-function settledAsUnknown({
-  app,
-  requestId,
-}: {
-  readonly app: string;
-  readonly requestId: string;
-}): ChildSettled {
+function settledAsUnknown({ app, requestId }: ActuatorContext['asked'][number]): ChildSettled {
   return refused(requestId, refusalOf('no-app', app).reason);
 }
 

@@ -6,24 +6,11 @@
 import type { DiagnosisSubject } from '../../../protocol/index.ts';
 import type { Json, Refusal, Result } from '../../../protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
-import type { AppPhase, PhaseEvent } from '../rules/index.ts';
+import type { AppAsk, AppPhase, PhaseEvent } from '../rules/index.ts';
 
 export const actuatorName = 'paramActuator';
 
-export type AppAskKind =
-  | 'create'
-  | 'apply'
-  | 'remove'
-  | 'install'
-  | 'run'
-  | 'retry'
-  | 'cancel'
-  | 'hold'
-  | 'resume'
-  | 'set'
-  | 'unset'
-  | 'map'
-  | 'unmap';
+export type AppAskKind = AppAsk['what'];
 
 /** A run of an app's commands. */
 export interface AppOperation {

@@ -18,8 +18,6 @@ import type {
   VerdictReached,
 } from './app-events.ts';
 
-export type { ProbationVerdict };
-
 export interface AppContext {
   readonly app: string;
   readonly installed: boolean;

@@ -9,7 +9,7 @@ import { interpreter } from '../../../../machines/interpreter.ts';
 import { changing } from '../../../../machines/step.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
 import { appDelays } from './app-delays.ts';
-import type { AppOperation, AppRequest, AppSeed, AppToActuator, WorkerToApp } from './app-events.ts';
+import type { AppRequest, AppSeed, AppToActuator, WorkerToApp } from './app-events.ts';
 import { actuatorName } from './app-events.ts';
 import {
   type AppContext,
@@ -280,13 +280,9 @@ function rested({ timedPhase, failed }: AppContext): WorkerToApp {
   return { type: 'worker.rested', timedPhase, failed };
 }
 
-function runInput({ app, operation: running }: AppContext): RunInput {
-  return { app, operation: operationOf(running) };
-}
-
-function operationOf(running: AppOperation | null): AppOperation {
-  if (running === null) throw new Error('no operation runs');
-  return running;
+function runInput({ app, operation }: AppContext): RunInput {
+  if (operation === null) throw new Error('no operation runs');
+  return { app, operation };
 }
 
 function requestOf(request: AppRequest | null): AppRequest {

@@ -7,12 +7,13 @@ import {
   isParamKind,
   isSecretKind,
   plainValue,
+  refuse,
   refuseWithSteps,
   run,
   say,
   step,
 } from '../../../protocol/index.ts';
-import type { ErrorCode, Json, Param, Refusal, Result } from '../../../protocol/types.ts';
+import type { Param, Refusal, Result } from '../../../protocol/types.ts';
 import { appValueProblem } from './app-safety.ts';
 import type {
   AppDefinition,
@@ -129,7 +130,9 @@ export function planChange(
   const judged = waiting.map((value) => ({ value, misfit: waitingProblem(app.definition, value) }));
   const wishes: WantedValue[] = [
     ...judged.flatMap(({ value, misfit }): WantedValue[] =>
-      misfit === null ? [{ name: value.appParam, value: newValue(value), seq: value.pendingSeq }] : [],
+      misfit === null
+        ? [{ name: value.appParam, value: value.groveValue?.value ?? null, seq: value.pendingSeq }]
+        : [],
     ),
     ...(asked === null || asked.value === null ? [] : [asked.value]),
     ...more.map((wanted) => ({ ...wanted, seq: null })),
@@ -334,9 +337,6 @@ function waitingProblem(definition: AppDefinition, waiting: WaitingValue): strin
 }
 
 // g[impl mapping.unset]
-function newValue({ groveValue }: WaitingValue): string | null {
-  return groveValue === null ? null : groveValue.value;
-}
 
 /** The app with new values, which its command has not received yet. */
 export function withValues(
@@ -374,12 +374,4 @@ function seqOfParams(app: HeldApp, progress: AppPlan['progress']): ReadonlyMap<s
 function newestSeq(changes: readonly ParamChange[], seqs: ReadonlyMap<string, number>): number | null {
   const found = changes.flatMap(({ name }) => seqs.get(name) ?? []);
   return found.length === 0 ? null : Math.max(...found);
-}
-
-function refuse(
-  code: ErrorCode,
-  message: string,
-  details: { readonly [key: string]: Json },
-): { readonly ok: false; readonly reason: Refusal } {
-  return { ok: false, reason: { code, message, details } };
 }

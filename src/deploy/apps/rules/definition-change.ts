@@ -167,13 +167,8 @@ export function isSameButForConfirm(one: AppDefinition, other: AppDefinition): b
 
 /** True for two local definitions. Two signed texts must parse to equal definitions. */
 export function hasSameSignedContent(one: AppDefinition, other: AppDefinition): boolean {
-  if (hasSameDigest(one, other)) return true;
+  if (one.signed?.digest === other.signed?.digest) return true;
   return one.signed !== undefined && other.signed !== undefined && isSameParsed(one, other);
-}
-
-/** True for two definitions with the same signed text, and for two local definitions. */
-function hasSameDigest(one: AppDefinition, other: AppDefinition): boolean {
-  return one.signed?.digest === other.signed?.digest;
 }
 
 /** The refusal of a signed definition that differs from the local app of its name. */

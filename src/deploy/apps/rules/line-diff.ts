@@ -5,7 +5,7 @@ const contextLines = 2;
 /** Larger differences are shown as one removed and one added block. */
 const editsMax = 1_000;
 
-interface DiffLine {
+export interface DiffLine {
   readonly sign: ' ' | '-' | '+';
   readonly text: string;
 }
@@ -62,5 +62,3 @@ function nearChanges(lines: readonly DiffLine[]): readonly boolean[] {
   }
   return near;
 }
-
-export type { DiffLine };

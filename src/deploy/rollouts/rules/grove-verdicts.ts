@@ -13,6 +13,7 @@ import {
   type Loss,
   lossesOf,
   membersAwaitingKeys,
+  memoized,
   secretsOf,
   usesApps,
   usesLevels,
@@ -126,16 +127,9 @@ function hasUnseenLoss(
   );
 }
 
-/** By payload, which never changes: the members are judged far more often than a payload is published. */
-const keylessByPayload = new WeakMap<Payload, ReadonlySet<string>>();
-
 // g[impl report.levels]
-/** Members whose key to a secret of a level or of the trial is on its way. */
-function keylessOf(payload: Payload): ReadonlySet<string> {
-  const keyless = keylessByPayload.get(payload) ?? membersAwaitingKeys(payload);
-  keylessByPayload.set(payload, keyless);
-  return keyless;
-}
+/** Members whose key to a secret of a level or of the trial is on its way. The members are judged far more often than a payload is published. */
+const keylessOf = memoized(membersAwaitingKeys);
 
 type Presence = Omit<MemberEvidence, 'hasConflict' | 'lacksKey'>;
 

@@ -16,11 +16,7 @@ import type {
   TrialRecalled,
 } from './trial-events.ts';
 
-export interface TrialContext {
-  readonly ownFingerprint: string;
-  /** The `seq` of the current payload. */
-  readonly seq: number;
-  readonly trial: StandingTrial | null;
+export interface TrialContext extends TrialInput {
   /** The trial that was in force when the machine started. */
   readonly found?: StandingTrial | null;
   /** The last judgement, kept after the trial ends. */

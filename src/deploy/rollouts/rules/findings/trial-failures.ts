@@ -47,7 +47,7 @@ export function trialFailures(
   id: number,
   { reasons = [], setbacks = [] }: Partial<TrialNotes> = {},
   members: readonly Member[] = [],
-  ownReasonOf: (reason: TesterReason) => string = () => '',
+  ownReasonOf: (reason: TesterReason) => string,
 ): AbortedTrial['failures'] {
   const failed = reasons.flatMap((reason) => {
     const { trial, fingerprint, trouble } = reason;
