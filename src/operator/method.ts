@@ -2,6 +2,7 @@
  * The form of a method's entry, and what its handler gets. `npm run docs` writes docs/reference/methods.md from the entries, with
  * their comments and those of their results.
  */
+
 import type * as z from 'zod';
 import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/index.ts';
@@ -11,6 +12,7 @@ import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import type { Surroundings } from './results.ts';
 import type { Role } from './roles.ts';
+import { noParams } from './schemas.ts';
 import type { ServedNode } from './served-node.ts';
 
 export interface Entry<Schema extends z.ZodType = z.ZodType, Value = unknown, Paged extends Paging = Paging> {
@@ -37,11 +39,9 @@ export interface Method<
   Schema extends z.ZodType = z.ZodType,
   Value = unknown,
   Paged extends Paging = Paging,
+  Call = MethodCall<Node>,
 > extends Entry<Schema, Value, Paged> {
-  run(
-    call: MethodCall<Node>,
-    params: z.output<Schema>,
-  ): Result<Value, Refusal> | Promise<Result<Value, Refusal>>;
+  run(call: Call, params: z.output<Schema>): Result<Value, Refusal> | Promise<Result<Value, Refusal>>;
   /** Adds to a page what would take too long for the whole list. */
   describePage?(call: MethodCall<Node>, page: Value): Promise<Value>;
 }
@@ -55,6 +55,7 @@ export interface ServerParts<Node extends ServedNode = ServedNode> {
   readonly enrolment: { readonly desk: EnrolmentDesk; readonly server: EnrolmentServer };
   readonly version: string;
   readonly hostname: string;
+  /** Whole seconds since the node started. */
   uptimeSeconds(): number;
   surroundings(): Surroundings;
   /** The addresses others can dial, advertised ones first. */
@@ -95,22 +96,27 @@ export function result<Value>(): ResultType<Value> {
   return {};
 }
 
-/** Gives a handler the types of its entry. A handler that answers with a field which `result` lacks makes no `Method`. */
+/**
+ * Gives a handler the types of its entry. A handler that answers with a field which `result` lacks makes no `Method`.
+ * One that declares to need only a `Caller` can also be called without the server, as `node.settings` does.
+ */
 export type DefineMethod<Node extends ServedNode> = <
-  Schema extends z.ZodType,
   Value,
   Outcome extends Result<NoInfer<Value>, Refusal>,
+  Schema extends z.ZodType = typeof noParams,
   Paged extends Paging = never,
+  Call = MethodCall<Node>,
 >(
-  entry: Entry<Schema, Value, Paged> & {
-    run(call: MethodCall<Node>, params: z.output<Schema>): Outcome | Promise<Outcome>;
+  entry: Omit<Entry<Schema, Value, Paged>, 'params'> & {
+    /** Absent: the method takes none. */
+    readonly params?: () => Schema;
+    run(call: Call, params: z.output<Schema>): Outcome | Promise<Outcome>;
     describePage?(call: MethodCall<Node>, page: NoInfer<Value>): Promise<NoInfer<Value>>;
   },
-) => Unless<Exclude<FieldsOf<ValueOf<Outcome>>, FieldsOf<Value>>, Method<Node, Schema, Value, Paged>>;
+) => Unless<Exclude<FieldsOf<ValueOf<Outcome>>, FieldsOf<Value>>, Method<Node, Schema, Value, Paged, Call>>;
 
 export function methodsOf<Node extends ServedNode>(): DefineMethod<Node> {
-  // Only the compiler has work to do here.
-  return (entry) => entry as never;
+  return (entry) => ({ params: () => noParams, ...entry }) as never;
 }
 
 /** Defines a method of the node. */

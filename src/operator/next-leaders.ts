@@ -1,4 +1,5 @@
 /** Who could lead next: the keys that can still take the grove, and whether a candidate is heard. */
+import { delay } from '../../actors/index.ts';
 import type { GroveStore } from '../ports/index.ts';
 import { type GrantedLine, grantedLines, leadingRights, payloadView } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
@@ -71,7 +72,7 @@ export async function isTrueSoon(
 ): Promise<boolean> {
   for (let waitedMs = 0; !isTrue(waitedMs); waitedMs += lookEveryMs) {
     if (waitedMs >= withinMs) return false;
-    await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), lookEveryMs));
+    await delay(clock, lookEveryMs);
   }
   return true;
 }

@@ -11,8 +11,7 @@ import {
   unprefixedName,
 } from '../protocol/index.ts';
 import { fingerprintProblem, isTimeZone, plainFingerprint, plainLabel } from '../text/index.ts';
-import type { Refused } from './errors.ts';
-import { refuse } from './errors.ts';
+import { type Refused, refuse } from './errors.ts';
 import { newcomerGroupsMax } from './limits.ts';
 
 /** A whole fingerprint: invitations, new operator keys and pinned leaders need all 64 digits. */

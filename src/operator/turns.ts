@@ -1,4 +1,5 @@
 /** Cuts long work into pieces, so that links and timers get their turn in between. */
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import type { Clock } from '../ports/index.ts';
 
 /** Reading one payload of full size takes about as long. */
@@ -19,4 +20,14 @@ export function turnsOn(clock: Clock): Turns {
       beganMs = clock.monotonicMs();
     },
   };
+}
+
+/** Lets the event loop run once, whatever the node's clock does. */
+export function passTurn(): Promise<void> {
+  return setImmediate();
+}
+
+/** Waits by the machine's own timers, for what happens outside the node. Without `ref`, the process may end meanwhile. */
+export function passTime(delayMs: number, { ref = true } = {}): Promise<void> {
+  return setTimeout(delayMs, undefined, { ref });
 }

@@ -28,9 +28,6 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/files/name-look-up.ts': ['environment'],
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
-  // The environment says where a machine has its list of signers.
-  'src/deploy/apps/methods/grove-signers.ts': ['environment'],
-  'src/deploy/*/methods/': ['clock', 'timers'],
   'src/deploy/apps/host/': ['timers'],
   'src/deploy/apps/definitions/': ['timers'],
   'src/simulation/program/': ['clock', 'timers', 'environment', 'console'],
@@ -42,8 +39,7 @@ export function checkGlobals(tree: Tree): readonly Finding[] {
     .filter(([path]) => /^(src|machines|actors)\//.test(path))
     .flatMap(([path, text]) => {
       const findings: Finding[] = [];
-      const isBelow = (prefix: string) => path.startsWith(prefix.replace('*', path.split('/')[2] ?? ''));
-      const owned = Object.entries(owners).find(([prefix]) => isBelow(prefix))?.[1] ?? [];
+      const owned = Object.entries(owners).find(([prefix]) => path.startsWith(prefix))?.[1] ?? [];
       walk(parse(path, text), (node, parent, property) => {
         if (node.operator === 'instanceof' && nameOf(node.right) === 'Error')
           findings.push(

@@ -6,8 +6,7 @@ import { foundingWork, joinInstead, membersBackNote, type SettledRequest } from 
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
 import { rolloutOf } from '../../deploy/rollouts/methods/rollout.ts';
-import type { GroveCommand, Joined } from '../../operator/index.ts';
-import { connectedPeers, currentPayload } from '../../operator/index.ts';
+import { connectedPeers, currentPayload, type GroveCommand, type Joined } from '../../operator/index.ts';
 import {
   type Accepting,
   accepts,

@@ -4,8 +4,7 @@
 import { release } from 'node:os';
 import type { DeploySystem } from '../../deploy/system.ts';
 import type { FeedHub } from '../../inspector/index.ts';
-import type { DebugReport } from '../../operator/index.ts';
-import { packageVersion } from '../../operator/index.ts';
+import { type DebugReport, packageVersion } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { systemClock } from '../system-ports.ts';

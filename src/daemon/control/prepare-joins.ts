@@ -1,9 +1,7 @@
 /** The steps before an operator's join: the node listens where it can reach the grove, and exchanges a token for an invite. */
 
-import type { Execute, ServedNode } from '../../operator/index.ts';
-import { type GroveCommand, refuse } from '../../operator/index.ts';
-import type { Invite } from '../../protocol/index.ts';
-import { errorText } from '../../protocol/index.ts';
+import { type Execute, type GroveCommand, refuse, type ServedNode } from '../../operator/index.ts';
+import { errorText, type Invite } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
 import type { DefaultListening } from '../default-listening.ts';
 import { type AskingNode, askWithToken } from '../enrol-node.ts';

@@ -2,20 +2,18 @@
 
 import type * as z from 'zod';
 import type { DeployCaller, DeployNode } from '../../deploy/method.ts';
-import { revertSettings } from '../../deploy/releases/methods/revert.ts';
-import { applySettings, setParam, unsetParam } from '../../deploy/rollouts/methods/publish/apply.ts';
-import { addToGroup, removeFromGroup } from '../../deploy/rollouts/methods/publish/groups.ts';
-import { readTrial, takeStep } from '../../deploy/trials/methods/steps.ts';
-import { parseParams, readGroups, readOwnSecret, readValues } from '../../operator/index.ts';
+import { parseParams, readOwnSecret } from '../../operator/index.ts';
 import type { Entry } from '../../operator/method.ts';
 import { refuseField } from '../../protocol/index.ts';
 import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
-import type { MethodName, ParamsOf, RequestOf, ResultOf } from '../methods/index.ts';
-import { methods } from '../methods/index.ts';
-import { readParams } from '../methods/lists.ts';
+import { type MethodName, methods, type ParamsOf, type RequestOf, type ResultOf } from '../methods/index.ts';
 import { asAuthor } from './checked-control.ts';
 
 type Answer<Name extends MethodName> = Result<ResultOf<Name>, Refusal>;
+type Changing<Name extends MethodName> = (
+  request: RequestOf<Name>,
+  actor: RequestActor,
+) => Promise<Answer<Name>>;
 
 /**
  * Each function takes the parameters of its operator method and gives that method's answer. Members are named by label or
@@ -29,86 +27,62 @@ export interface GroveSettings {
   secret(name: string): Result<string, Refusal>;
   /** The values of all levels. */
   values(request?: ParamsOf<'/grove/values'>): Answer<'/grove/values'>;
-  set(request: RequestOf<'/grove/params/set'>, actor: RequestActor): Promise<Answer<'/grove/params/set'>>;
-  unset(
-    request: RequestOf<'/grove/params/unset'>,
-    actor: RequestActor,
-  ): Promise<Answer<'/grove/params/unset'>>;
+  set: Changing<'/grove/params/set'>;
+  unset: Changing<'/grove/params/unset'>;
   /** Groups, values and secrets in one version. */
-  apply(
-    request: RequestOf<'/grove/params/apply'>,
-    actor: RequestActor,
-  ): Promise<Answer<'/grove/params/apply'>>;
-  addToGroup(
-    request: RequestOf<'/grove/groups/add'>,
-    actor: RequestActor,
-  ): Promise<Answer<'/grove/groups/add'>>;
-  removeFromGroup(
-    request: RequestOf<'/grove/groups/remove'>,
-    actor: RequestActor,
-  ): Promise<Answer<'/grove/groups/remove'>>;
-  revert(request: RequestOf<'/grove/revert'>, actor: RequestActor): Promise<Answer<'/grove/revert'>>;
+  apply: Changing<'/grove/params/apply'>;
+  addToGroup: Changing<'/grove/groups/add'>;
+  removeFromGroup: Changing<'/grove/groups/remove'>;
+  revert: Changing<'/grove/revert'>;
   /** The running trial, or else the last one that ended. */
   trial(): Promise<Answer<'/grove/trial'>>;
-  promoteTrial(
-    request: RequestOf<'/grove/trial/promote'>,
-    actor: RequestActor,
-  ): Promise<Answer<'/grove/trial/promote'>>;
-  abortTrial(
-    request: RequestOf<'/grove/trial/abort'>,
-    actor: RequestActor,
-  ): Promise<Answer<'/grove/trial/abort'>>;
-  widenTrial(
-    request: RequestOf<'/grove/trial/widen'>,
-    actor: RequestActor,
-  ): Promise<Answer<'/grove/trial/widen'>>;
-  resumeTrial(
-    request: RequestOf<'/grove/trial/resume'>,
-    actor: RequestActor,
-  ): Promise<Answer<'/grove/trial/resume'>>;
+  promoteTrial: Changing<'/grove/trial/promote'>;
+  abortTrial: Changing<'/grove/trial/abort'>;
+  widenTrial: Changing<'/grove/trial/widen'>;
+  resumeTrial: Changing<'/grove/trial/resume'>;
 }
+
+/** An entry whose handler needs no more than `Call`. */
+type Callable<Call, Schema extends z.ZodType, Value> = Entry<Schema, Value> & {
+  readonly run: (
+    call: Call,
+    request: z.output<Schema>,
+  ) => Result<Value, Refusal> | Promise<Result<Value, Refusal>>;
+};
 
 // i[impl settings.embedded]
 export function settingsOf(node: DeployNode): GroveSettings {
   const reading =
-    <Schema extends z.ZodType, Value>(
-      entry: Entry<Schema>,
-      read: (node: DeployNode, request: z.output<Schema>) => Result<Value, Refusal>,
-    ) =>
+    <Schema extends z.ZodType, Value>(entry: Callable<Pick<DeployCaller, 'node'>, Schema, Value>) =>
     (request: unknown = {}) => {
       const parsed = parseParams(entry, request, 'the request');
-      return parsed.ok ? read(node, parsed.value) : parsed;
+      // The handlers of these lists await nothing, which the type of an entry does not say.
+      return parsed.ok ? (entry.run({ node }, parsed.value) as Result<Value, Refusal>) : parsed;
     };
   const changing =
-    <Schema extends z.ZodType, Value>(
-      entry: Entry<Schema>,
-      run: (call: DeployCaller, request: z.output<Schema>) => Promise<Result<Value, Refusal>>,
-    ) =>
+    <Schema extends z.ZodType, Value>(entry: Callable<DeployCaller, Schema, Value>) =>
     async (request: unknown, actor: RequestActor) => {
       const parsed = parseParams(entry, request, 'the request');
-      return parsed.ok ? asAuthor(actor, (author) => run({ node, actor: author }, parsed.value)) : parsed;
+      if (!parsed.ok) return parsed;
+      return asAuthor(actor, async (author) => entry.run({ node, actor: author }, parsed.value));
     };
 
   return {
-    groups: () => readGroups(node),
-    params: reading(methods['/grove/params'], readParams),
+    groups: () => reading(methods['/grove/groups'])(),
+    params: reading(methods['/grove/params']),
     secret: (name) =>
       typeof name === 'string' ? readOwnSecret(node, name) : refuseField('name', 'must be text'),
-    values: reading(methods['/grove/values'], readValues),
-    set: changing(methods['/grove/params/set'], setParam),
-    unset: changing(methods['/grove/params/unset'], unsetParam),
-    apply: changing(methods['/grove/params/apply'], applySettings),
-    addToGroup: changing(methods['/grove/groups/add'], addToGroup),
-    removeFromGroup: changing(methods['/grove/groups/remove'], removeFromGroup),
-    revert: changing(methods['/grove/revert'], revertSettings),
-    trial: () => readTrial({ node }),
-    promoteTrial: changing(methods['/grove/trial/promote'], (call, request) =>
-      takeStep(call, 'promote', request),
-    ),
-    abortTrial: changing(methods['/grove/trial/abort'], (call, request) => takeStep(call, 'abort', request)),
-    widenTrial: changing(methods['/grove/trial/widen'], (call, request) => takeStep(call, 'widen', request)),
-    resumeTrial: changing(methods['/grove/trial/resume'], (call, request) =>
-      takeStep(call, 'resume', request),
-    ),
+    values: reading(methods['/grove/values']),
+    set: changing(methods['/grove/params/set']),
+    unset: changing(methods['/grove/params/unset']),
+    apply: changing(methods['/grove/params/apply']),
+    addToGroup: changing(methods['/grove/groups/add']),
+    removeFromGroup: changing(methods['/grove/groups/remove']),
+    revert: changing(methods['/grove/revert']),
+    trial: async () => methods['/grove/trial'].run({ node }, {}),
+    promoteTrial: changing(methods['/grove/trial/promote']),
+    abortTrial: changing(methods['/grove/trial/abort']),
+    widenTrial: changing(methods['/grove/trial/widen']),
+    resumeTrial: changing(methods['/grove/trial/resume']),
   };
 }

@@ -3,12 +3,11 @@
 import * as z from 'zod';
 
 import { hasSignedApps } from '../../deploy/apps/methods/signer-notes.ts';
-import type { DeployCall } from '../../deploy/method.ts';
-import { method } from '../../deploy/method.ts';
+import { type DeployCall, method } from '../../deploy/method.ts';
 import { publishChange } from '../../deploy/rollouts/methods/publish/publish.ts';
 import type { Published } from '../../deploy/rollouts/methods/publish/results.ts';
-import type { AfterRemoval, MembersChanged } from '../../operator/index.ts';
 import {
+  type AfterRemoval,
   afterRemoval,
   buildInvite,
   change,
@@ -20,6 +19,7 @@ import {
   groupsSchema,
   labelSchema,
   leadingKeys,
+  type MembersChanged,
   Names,
   namedMembers,
   nameSchema,

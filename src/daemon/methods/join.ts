@@ -2,10 +2,8 @@
 
 import * as z from 'zod';
 import { hasSignedApps, olderListNotes } from '../../deploy/apps/methods/signer-notes.ts';
-import type { DeployCall } from '../../deploy/method.ts';
-import { method } from '../../deploy/method.ts';
+import { type DeployCall, method } from '../../deploy/method.ts';
 import { misspeltGroupNotes } from '../../deploy/rollouts/methods/publish/groups.ts';
-import type { Joined, TokenCreated } from '../../operator/index.ts';
 import {
   acceptOptions,
   countSchema,
@@ -14,6 +12,7 @@ import {
   expiresSecondsMax,
   fingerprintSchema,
   groupsSchema,
+  type Joined,
   joined,
   labelPrefixSchema,
   Names,
@@ -22,16 +21,18 @@ import {
   recordAudit,
   requestIdSchema,
   result,
+  type TokenCreated,
   tokenNotes,
   usesMax,
   versionOf,
 } from '../../operator/index.ts';
 import type { ParsedBy } from '../../operator/method.ts';
-import type { Accepting, Invite, Refused } from '../../protocol/index.ts';
 import {
+  type Accepting,
   decodeEnrolmentToken,
   decodeInvite,
   hasEnrolmentToken,
+  type Invite,
   inviteFromParts,
   joinLine,
   membersMax,
@@ -40,6 +41,7 @@ import {
   noSignerNote,
   parseAppSigners,
   pastedCharactersMax,
+  type Refused,
   refuse,
   refuseField,
   roomOf,

@@ -1,27 +1,22 @@
 /** The lists of members, peers, params and undone versions: the node's rows, with what deploying knows about each. */
 
-import type { DeployView } from '../../deploy/method.ts';
-import { method } from '../../deploy/method.ts';
+import { type DeployCaller, type DeployView, method } from '../../deploy/method.ts';
 import type { MemberStanding } from '../../deploy/rollouts/methods/results.ts';
 import { standingsOf } from '../../deploy/rollouts/methods/rollout.ts';
-import type {
-  LevelParam,
-  NamedMember,
-  ParamStatus,
-  PeerStatus,
-  UndoneVersion,
-} from '../../operator/index.ts';
 import {
   currentPayload,
-  noParams,
+  type LevelParam,
+  type NamedMember,
   ownParams,
+  type ParamStatus,
+  type PeerStatus,
   paramsParams,
   pauseAfter,
   readLevel,
   readMembers,
   result,
+  type UndoneVersion,
 } from '../../operator/index.ts';
-import type { ParamsRequest } from '../../operator/params.ts';
 import { refusalOf } from '../../protocol/index.ts';
 import type { Refusal, Result } from '../../protocol/types.ts';
 import { undoneVersions } from '../problems/changes-undone.ts';
@@ -48,7 +43,6 @@ export const listMethods = {
   '/grove/members': method({
     role: 'read',
     paged: true,
-    params: () => noParams,
     result: result<readonly ListedMember[]>(),
     run: (call) => readMembers(call.node),
     describePage: ({ node }, rows) => withProgress(node, rows, { showsMachine: true }),
@@ -57,7 +51,6 @@ export const listMethods = {
   '/grove/peers': method({
     role: 'read',
     paged: true,
-    params: () => noParams,
     result: result<readonly ListedPeer[]>(),
     run: (call) => call.node.peers(),
     describePage: ({ node }, rows) => withProgress(node, rows, { showsMachine: false }),
@@ -68,25 +61,17 @@ export const listMethods = {
     paged: true,
     params: paramsParams,
     result: result<readonly ListedParam[]>(),
-    run: ({ node }, request) => readParams(node, request),
+    run: ({ node }: Pick<DeployCaller, 'node'>, { on, name }) =>
+      on === undefined ? readOwnParams(node, name) : readLevel(node, on, name),
   }),
   /** Versions that members had and that the grove went on without. */
   '/grove/undone': method({
     role: 'read',
-    params: () => noParams,
     result: result<readonly UndoneVersion[]>(),
     run: ({ node }) =>
       currentPayload(node) === null ? refusalOf('no-grove') : { ok: true, value: undoneVersions(node) },
   }),
 };
-
-/** Without `on`: this node's values. */
-export function readParams(
-  node: DeployView,
-  { on, name }: ParamsRequest,
-): Result<readonly ListedParam[], Refusal> {
-  return on === undefined ? readOwnParams(node, name) : readLevel(node, on, name);
-}
 
 export function readOwnParams(node: DeployView, name?: string): Result<readonly ParamStatus[], Refusal> {
   const own = ownParams(node, name);

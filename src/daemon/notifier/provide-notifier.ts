@@ -8,8 +8,7 @@ import { hashOf } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
 import { type DeskParts, NewsDesk, notifierNote, storedNotes } from './news-desk.ts';
-import type { NewsLooked, PostEnded } from './notifier-machine.ts';
-import { notifierDelays, notifierMachine } from './notifier-machine.ts';
+import { type NewsLooked, notifierDelays, notifierMachine, type PostEnded } from './notifier-machine.ts';
 import { postMessage } from './post-message.ts';
 
 export interface NotifyOptions {

@@ -95,7 +95,7 @@ export function openOperators(options: OperatorOptions, parts: OperatorParts, op
   });
   opened.add(server);
   opened.add(feeds);
-  return { server, problems: () => keysProblems(keys, server.revokedKeys?.()) };
+  return { server, problems: () => keysProblems(keys, server.revokedKeys()) };
 }
 
 const noConfiguration = refuse(

@@ -1,7 +1,6 @@
 /** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
 
-import type { Dismissed, Problem, UndoneVersion } from '../../operator/index.ts';
-import { currentPayload } from '../../operator/index.ts';
+import { currentPayload, type Dismissed, type Problem, type UndoneVersion } from '../../operator/index.ts';
 import type { NodeView } from '../../operator/node-view.ts';
 import type { ReplacedRow } from '../../ports/index.ts';
 import {

@@ -1,5 +1,6 @@
 /** What a node knows of who can be dialled, for `status`, `doctor` and invites. */
 
+import { delay } from '../../../actors/index.ts';
 import type { Advice, PeerStatus, Problem } from '../../operator/index.ts';
 import { connectedPeers, knownAddresses } from '../../operator/index.ts';
 import type { NodeView } from '../../operator/node-view.ts';
@@ -64,7 +65,7 @@ export async function hubsNamedAddresses(parts: NodeView): Promise<void> {
     (hasAnswered(row) || givenAddressOf(row).given_at !== undefined);
   for (let waitedMs = 0; waitedMs < namedWithinMs; waitedMs += lookEveryMs) {
     if (!Object.values(knownAddresses(parts)).some(isAwaited)) return;
-    await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
+    await delay(parts.clock, lookEveryMs);
   }
 }
 

@@ -1,8 +1,7 @@
 /** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
 
 import { recoveryKeyPlaceNote, removedLeaderNote } from '../../../actors/index.ts';
-import type { Problem } from '../../operator/index.ts';
-import { currentPayload, keptRecoveryKey, leadingKeys } from '../../operator/index.ts';
+import { currentPayload, keptRecoveryKey, leadingKeys, type Problem } from '../../operator/index.ts';
 import { problemOf, recoveryFileName, shortFingerprint } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 

@@ -2,8 +2,7 @@
 
 import { assignedDefinition } from '../../deploy/apps/index.ts';
 import { fetchTroubleOf } from '../../deploy/files/actors/fetch-progress.ts';
-import type { Advice, Problem } from '../../operator/index.ts';
-import { currentPayload, knownReports } from '../../operator/index.ts';
+import { type Advice, currentPayload, knownReports, type Problem } from '../../operator/index.ts';
 import { appOfParam, appValues, problemOf, unheldSources } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 

@@ -2,8 +2,7 @@
 
 import { dismissedLossesNote } from '../../../actors/index.ts';
 import { openHealing } from '../../deploy/apps/actors/healed-apps.ts';
-import type { Dismissed, Problem } from '../../operator/index.ts';
-import { currentPayload, knownReports } from '../../operator/index.ts';
+import { currentPayload, type Dismissed, knownReports, type Problem } from '../../operator/index.ts';
 import { lostWritesNote } from '../../ports/index.ts';
 import {
   describeLostParts,

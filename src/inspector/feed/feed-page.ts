@@ -4,21 +4,19 @@
  */
 
 import type { EventDelivery } from '../../ports/index.ts';
-import type {
-  ActorContext,
-  EventGap,
-  EventRecord,
-  FeedFrame,
-  FeedRequest,
-  Past,
-  ReachedMark,
-} from '../contract.ts';
 import {
+  type ActorContext,
   contractVersion,
   convergencePublishesMax,
+  type EventGap,
+  type EventRecord,
+  type FeedFrame,
+  type FeedRequest,
   feedCloseCodes,
   feedFrameRecordsMax,
   newestEventsMax,
+  type Past,
+  type ReachedMark,
   routineEventTypes,
 } from '../contract.ts';
 import { eventsPerFrameMax, waitingBytesMax } from '../limits.ts';

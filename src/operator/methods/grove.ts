@@ -16,7 +16,6 @@ import {
   hashSchema,
   labelSchema,
   nameSchema,
-  noParams,
   peerAddressSchema,
   seqSchema,
 } from '../schemas.ts';
@@ -41,7 +40,6 @@ export const groveMethods = {
   /** The node's state in its grove, with problems and advice. */
   '/grove/status': method({
     role: 'read',
-    params: () => noParams,
     result: result<GroveStatus>(),
     run: (call) => ({
       ok: true,
@@ -74,7 +72,6 @@ export const groveMethods = {
   /** The used and free bytes of a version. */
   '/grove/capacity': method({
     role: 'read',
-    params: () => noParams,
     result: result<RoomUse>(),
     run: ({ node }) => {
       const held = versionOf(node);

@@ -9,7 +9,7 @@ import { hasAny, legacyOf, noteMade, revokedWithLegacy } from '../key-legacy.ts'
 import { type MethodCall, method, result } from '../method.ts';
 import type { KeyAuthorised, KeyLegacy, KeyRevoked, ListedKey } from '../results.ts';
 import { roles } from '../roles.ts';
-import { fingerprintSchema, labelSchema, nameSchema, noParams } from '../schemas.ts';
+import { fingerprintSchema, labelSchema, nameSchema } from '../schemas.ts';
 import type { NamedMember } from '../settings/types.ts';
 import { recordAudit } from '../who-asked.ts';
 
@@ -19,7 +19,6 @@ export const keysMethods = {
   '/keys/list': method({
     role: 'read',
     paged: true,
-    params: () => noParams,
     result: result<readonly ListedKey[]>(),
     run: ({ keys }) => {
       const unconfirmed = new Set(keys.unconfirmed().map(({ fingerprint }) => fingerprint));
@@ -97,7 +96,6 @@ export const keysMethods = {
   /** Confirms the keys that came back with a restored backup. */
   '/keys/confirm': method({
     role: 'admin',
-    params: () => noParams,
     result: result<{ readonly confirmed: readonly NamedMember[] }>(),
     run: ({ keys, node, actor }) => {
       const confirmed = keys.unconfirmed().map(({ fingerprint, label }) => ({ fingerprint, label }));

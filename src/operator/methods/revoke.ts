@@ -13,7 +13,7 @@ import { type MethodCall, method, result } from '../method.ts';
 import { leadingKeys } from '../next-leaders.ts';
 import { changeOptions, recoverySchema } from '../params.ts';
 import type { Revoked, RevokedMember } from '../results.ts';
-import { nameSchema, noParams } from '../schemas.ts';
+import { nameSchema } from '../schemas.ts';
 import { refuseStrandingAll } from '../stranded-members.ts';
 import { recordAudit } from '../who-asked.ts';
 
@@ -105,7 +105,6 @@ export const revokeMethods = {
   /** The fingerprints of revoked members, and their labels in lower case. */
   '/grove/members/revoked': method({
     role: 'read',
-    params: () => noParams,
     result: result<{ readonly names: readonly string[] }>(),
     run: async ({ node }) => ({
       ok: true,

@@ -6,7 +6,6 @@ import { decodeEnrolmentToken, enrolmentTokenId, hashOfSecret } from '../../prot
 import { refuse } from '../errors.ts';
 import { method, result } from '../method.ts';
 import type { ListedToken, RefusedMachine } from '../results.ts';
-import { noParams } from '../schemas.ts';
 import { recordAudit } from '../who-asked.ts';
 
 export const tokenMethods = {
@@ -15,7 +14,6 @@ export const tokenMethods = {
   '/grove/token/list': method({
     role: 'read',
     paged: true,
-    params: () => noParams,
     result: result<readonly ListedToken[]>(),
     run: (call) => ({ ok: true, value: call.enrolment.desk.list() }),
   }),
@@ -23,7 +21,6 @@ export const tokenMethods = {
   '/grove/token/refused': method({
     role: 'read',
     paged: true,
-    params: () => noParams,
     result: result<readonly RefusedMachine[]>(),
     run: (call) => ({ ok: true, value: call.enrolment.desk.refused() }),
   }),

@@ -1,8 +1,7 @@
 /** Passes an operator's request to an app's actors, and notes it in the audit log. */
 
 import { nanoid } from 'nanoid';
-import type { SettledRequest } from '../../../../actors/index.ts';
-import { storeFailureDetail } from '../../../../actors/index.ts';
+import { delay, type SettledRequest, storeFailureDetail } from '../../../../actors/index.ts';
 import { recordAudit } from '../../../operator/who-asked.ts';
 import { refuse } from '../../../protocol/index.ts';
 import type { RequestActor } from '../../../protocol/types.ts';
@@ -70,9 +69,7 @@ async function request(
     const outcome = await system.requestApp({ requestId: nanoid(), app, ask, actor });
     const isBusy = !outcome.ok && outcome.reason.code === 'operation_in_progress';
     if (!isBusy || clock.monotonicMs() >= until) return outcome;
-    await new Promise<void>((resolve) => {
-      clock.setTimeout(() => resolve(), pauseMs);
-    });
+    await delay(clock, pauseMs);
   }
 }
 

@@ -5,13 +5,11 @@ import * as z from 'zod';
 import { namingTheLeader } from '../../../operator/change.ts';
 import { findMember } from '../../../operator/find-member.ts';
 import { result } from '../../../operator/method.ts';
-import { countSchema, nameSchema, noParams, paramNameSchema } from '../../../operator/schemas.ts';
+import { countSchema, nameSchema, paramNameSchema } from '../../../operator/schemas.ts';
 import { recordAudit } from '../../../operator/who-asked.ts';
-import type { Diagnosis } from '../../../protocol/index.ts';
-import { membersMax, nodeItself, refusalOf } from '../../../protocol/index.ts';
+import { type Diagnosis, membersMax, nodeItself, refusalOf } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
-import type { DeployCall } from '../../method.ts';
-import { method } from '../../method.ts';
+import { type DeployCall, method } from '../../method.ts';
 import type { MemberStanding } from '../../rollouts/methods/results.ts';
 import { refuseUnknownApp } from '../../rollouts/methods/retry.ts';
 import { standingsOf } from '../../rollouts/methods/rollout.ts';
@@ -87,7 +85,6 @@ export const fleetMethods = {
   '/grove/signers': method({
     role: 'read',
     paged: 'members',
-    params: () => noParams,
     result: result<GroveSigners>(),
     run: (call) => {
       const signers = groveSigners(call.node);

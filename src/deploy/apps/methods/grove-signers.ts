@@ -3,6 +3,7 @@
  * leaves the other members up to date, and with the retired key, so their standing cannot show this.
  */
 
+import type { Environment } from '../../../operator/data-directory.ts';
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import type { Problem } from '../../../operator/index.ts';
 import {
@@ -57,7 +58,7 @@ export function groveSigners(parts: DeployView): Result<GroveSigners, Refusal> {
   const { leader_fp } = payload;
   if (leader_fp !== parts.ownFingerprint) return refusalOf('not-leader', payload.leader_fp);
   const reporting = reportingMembers(parts, payload);
-  const newest = newestList(payload, reporting);
+  const newest = newestList(parts, payload, reporting);
   const members = reporting
     .map(({ details, ...member }) => {
       const list = listOf(details);
@@ -75,7 +76,7 @@ export function signersProblems(parts: DeployView): readonly Problem[] {
   const payload = currentPayload(parts);
   if (payload?.leader_fp !== parts.ownFingerprint) return [];
   const reporting = reportingMembers(parts, payload);
-  const newest = newestList(payload, reporting);
+  const newest = newestList(parts, payload, reporting);
   return [
     ...(newest ? differingLists(payload, reporting, newest) : []),
     ...removedSigners(payload, reporting, newest),
@@ -161,27 +162,35 @@ function reportingMembers(parts: DeployView, { members }: Payload): readonly Rep
 }
 
 /** Of lists with one serial number, a published one counts, or else the one with the fewest keys. */
-function newestList(payload: Payload, reporting: readonly Reporting[]): KnownList | null {
+function newestList(
+  { environment = noVariables }: DeployView,
+  payload: Payload,
+  reporting: readonly Reporting[],
+): KnownList | null {
   const reported = reporting
     .flatMap(({ label, details }) =>
       details?.signers?.serial ? [{ list: details.signers, source: `reported by ${label}` }] : [],
     )
     .sort((left, right) => left.list.count - right.list.count);
-  return [...publishedLists(payload), ...reported].reduce<KnownList | null>(
+  return [...publishedLists(environment)(payload), ...reported].reduce<KnownList | null>(
     (newest, known) => (known.list.serial > (newest?.list.serial ?? 0) ? known : newest),
     null,
   );
 }
 
+const noVariables: Environment = {};
+
 /** The signatures are not verified here, so these lists serve only to warn. */
-const publishedLists = memoized((payload: Payload) =>
-  appValues(payload).flatMap(({ name, value }): KnownList[] => {
-    const read = mayWriteList(value, process.env) ? readSignedApp(value) : null;
-    if (read?.ok !== true) return [];
-    const parsed = parseDefinitionFile(read.value.text, 'signed');
-    const list = parsed.ok ? listWrittenBy(parsed.definition, process.env) : null;
-    if (list === null || signedListProblem(list, read.value.signer) !== null) return [];
-    const keys = list.keys.map(({ fingerprint }) => fingerprint);
-    return [{ list: reportedSigners(list), source: `published as ${name}`, value, keys }];
-  }),
+const publishedLists = memoized((environment: Environment) =>
+  memoized((payload: Payload) =>
+    appValues(payload).flatMap(({ name, value }): KnownList[] => {
+      const read = mayWriteList(value, environment) ? readSignedApp(value) : null;
+      if (read?.ok !== true) return [];
+      const parsed = parseDefinitionFile(read.value.text, 'signed');
+      const list = parsed.ok ? listWrittenBy(parsed.definition, environment) : null;
+      if (list === null || signedListProblem(list, read.value.signer) !== null) return [];
+      const keys = list.keys.map(({ fingerprint }) => fingerprint);
+      return [{ list: reportedSigners(list), source: `published as ${name}`, value, keys }];
+    }),
+  ),
 );

@@ -8,7 +8,7 @@ import { result } from '../../../operator/method.ts';
 import { ownParams } from '../../../operator/own-values.ts';
 import { acceptOptions } from '../../../operator/params.ts';
 import type { Empty } from '../../../operator/results.ts';
-import { noParams, paramNameSchema } from '../../../operator/schemas.ts';
+import { paramNameSchema } from '../../../operator/schemas.ts';
 import {
   guarded,
   isFollowable,
@@ -21,8 +21,7 @@ import {
 import type { Refusal, Result } from '../../../protocol/types.ts';
 import { didYouMeanInstead } from '../../../text/index.ts';
 import { describeProblems, type FileProblem, shownPath } from '../../../text/yaml/index.ts';
-import type { DeployCall } from '../../method.ts';
-import { method } from '../../method.ts';
+import { type DeployCall, method } from '../../method.ts';
 import {
   appDefinitionSchema,
   definitionDoubts,
@@ -60,7 +59,6 @@ export const appsMethods = {
   '/apps/list': method({
     role: 'read',
     paged: true,
-    params: () => noParams,
     result: result<readonly AppSummary[]>(),
     run: (call) => ({ ok: true, value: listApps(call.node) }),
   }),
@@ -253,7 +251,6 @@ export const appsMethods = {
   '/grove/mappings': method({
     role: 'read',
     paged: true,
-    params: () => noParams,
     result: result<readonly MappingView[]>(),
     run: (call) => listMappings(call.node),
   }),

@@ -1,5 +1,5 @@
 /** The guard against a release that its members would refuse. The command line asks before it signs, and the leader before it publishes. */
-import { setTimeout } from 'node:timers/promises';
+import { passTime } from '../../../operator/turns.ts';
 import { guarded, type Objections, type Refused, refusesSigner, someOf } from '../../../protocol/index.ts';
 import type { GroveSigners } from './signers-results.ts';
 
@@ -29,6 +29,6 @@ export async function afterReports(
   for (let looks = 1; ; looks += 1) {
     const objections = await look();
     if (!isPatient || looks === looksMax || objections.every((one) => one === null)) return objections;
-    await setTimeout(lookMs);
+    await passTime(lookMs);
   }
 }

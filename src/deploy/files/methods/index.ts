@@ -1,6 +1,5 @@
 /** `/grove/sources/…`: the upload of the files that signed apps carry. */
 
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import * as z from 'zod';
 import { namingTheLeader } from '../../../operator/change.ts';
 import type { Refused } from '../../../operator/errors.ts';
@@ -9,9 +8,9 @@ import { uploadPiecesMax } from '../../../operator/limits.ts';
 import { result } from '../../../operator/method.ts';
 import { sha256Schema } from '../../../operator/params.ts';
 import type { Empty } from '../../../operator/results.ts';
+import { passTurn } from '../../../operator/turns.ts';
 import { programFeatures, refusalOf } from '../../../protocol/index.ts';
-import type { DeployCaller } from '../../method.ts';
-import { method } from '../../method.ts';
+import { type DeployCaller, method } from '../../method.ts';
 import { basesMax, manifestBytesMax, namedSources, readManifest, topDirectories } from '../../rules.ts';
 import type { UploadPage } from '../ports/source-uploads.ts';
 
@@ -97,7 +96,7 @@ export const filesMethods = {
         const put = call.node.system.uploads.put(source, { ...place, bytes: Buffer.from(base64, 'base64') });
         if (!put.ok) return put;
         // A short request can hold the deltas of many blocks.
-        if (place.packed !== undefined) await nextTurn();
+        if (place.packed !== undefined) await passTurn();
       }
       return { ok: true, value: {} };
     },

@@ -3,9 +3,10 @@
  * Sources that the version in force names already are not looked at. So a leader that has lost its files still aborts, promotes, and
  * publishes everything else.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+
 import { type Refused, refuse } from '../../../operator/errors.ts';
 import { versionOf } from '../../../operator/grove-view.ts';
+import { passTime } from '../../../operator/turns.ts';
 import { definitionIn, plainValue } from '../../../protocol/index.ts';
 import type { Change } from '../../../protocol/types.ts';
 import { releaseTitle } from '../../../text/index.ts';
@@ -84,7 +85,7 @@ async function awaitFetch({ system: { uploads } }: DeployNode, source: ObjectRef
   for (let waitedMs = 0; waitedMs < fetchWaitMs; waitedMs += fetchLookMs) {
     const outcome = uploads.fetch(source);
     if (outcome !== 'fetching') return outcome;
-    await pause(fetchLookMs, undefined, { ref: false });
+    await passTime(fetchLookMs, { ref: false });
   }
   return 'fetching';
 }

@@ -144,7 +144,7 @@ async function undo(call: DeployCaller, held: Payload, seq: number, options: Und
   const isAfterGap = followsGap(entry, previous);
   const trial = trialOf(entry, isAfterGap);
   if (trial !== undefined) return undoTrial(call, held, trial, options);
-  if (isAfterGap) return refuseGap(held, seq, previous);
+  if (isAfterGap) return refuseGap(call.node, held, seq, previous);
   if (!changesSettings(entry)) {
     const recent = await entriesOf(node, recentMax);
     const last = recent.find(changesSettings);
@@ -164,9 +164,9 @@ async function undo(call: DeployCaller, held: Payload, seq: number, options: Und
 }
 
 // i[impl settings.undo-gap]
-function refuseGap(held: Payload, seq: number, previous: HistoryEntry): Refused {
+function refuseGap({ clock }: DeployView, held: Payload, seq: number, previous: HistoryEntry): Refused {
   const { seq: previous_seq, created_at } = previous;
-  const age = spanText(Date.now() - (parseTimestamp(created_at) ?? 0));
+  const age = spanText(clock.now() - (parseTimestamp(created_at) ?? 0));
   const trial = held.trial === undefined ? '' : '. `seedling-ctl trial abort` ends the running trial';
   return refuse(
     'not_found',

@@ -1,5 +1,6 @@
 /** Finds the members that a request to retry, restart or resume is for, from their reports. */
 
+import { delay } from '../../../../actors/index.ts';
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import {
   askedBy,
@@ -156,7 +157,7 @@ async function undoneOn(
     const undone = members.filter(hasUndone);
     const isKnown = undone.length === members.length || undone.length > 0;
     if (isKnown || waitedMs >= undoReportedWithinMs) return undone;
-    await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
+    await delay(parts.clock, lookEveryMs);
   }
 }
 

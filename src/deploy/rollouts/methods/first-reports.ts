@@ -1,21 +1,15 @@
 /** Waits for the first reports of members that have just linked. */
 
 import { connectedPeers, knownReports } from '../../../operator/grove-view.ts';
+import { isTrueSoon } from '../../../operator/next-leaders.ts';
 import type { DeployView } from '../../method.ts';
 import type { JudgedMember } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
 
-const firstReportWithinMs = 3_000;
-const lookEveryMs = 50;
-
 /** A script can name a member before the report that follows its join has arrived. Returns the linked members that still have none. */
 export async function awaitFirstReports(parts: DeployView): Promise<readonly JudgedMember[]> {
-  let unreported = linkedWithoutReport(parts);
-  for (let waitedMs = 0; unreported.length > 0 && waitedMs < firstReportWithinMs; waitedMs += lookEveryMs) {
-    await new Promise<void>((resolve) => parts.clock.setTimeout(() => resolve(), lookEveryMs));
-    unreported = linkedWithoutReport(parts);
-  }
-  return unreported;
+  await isTrueSoon(parts, () => linkedWithoutReport(parts).length === 0);
+  return linkedWithoutReport(parts);
 }
 
 /** Judging all members takes time, and nearly always every linked member has reported. */

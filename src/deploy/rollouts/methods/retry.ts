@@ -1,7 +1,6 @@
 /** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` and `apps resume` travel the same way. */
 
-import type { ChangeOptions } from '../../../operator/change.ts';
-import { change, namingTheLeader, numbered } from '../../../operator/change.ts';
+import { type ChangeOptions, change, namingTheLeader, numbered } from '../../../operator/change.ts';
 import { type Refused, refuse } from '../../../operator/errors.ts';
 import { versionOf } from '../../../operator/grove-view.ts';
 import { Names } from '../../../operator/settings/names.ts';

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { result } from '../../../operator/method.ts';
 import { seqSchema } from '../../../operator/schemas.ts';
-import { method } from '../../method.ts';
+import { type DeployCaller, method } from '../../method.ts';
 import { resumeParams, stepParams, widenParams } from '../../rollouts/methods/publish/params.ts';
 import type { Published } from '../../rollouts/methods/publish/results.ts';
 import type { TrialStatus } from './results.ts';
@@ -22,27 +22,27 @@ export const trialsMethods = {
     role: 'publish',
     params: stepParams,
     result: result<Published>(),
-    run: (call, request) => takeStep(call, 'promote', request),
+    run: (call: DeployCaller, request) => takeStep(call, 'promote', request),
   }),
   /** Takes the tried values back. */
   '/grove/trial/abort': method({
     role: 'publish',
     params: stepParams,
     result: result<Published>(),
-    run: (call, request) => takeStep(call, 'abort', request),
+    run: (call: DeployCaller, request) => takeStep(call, 'abort', request),
   }),
   /** Adds `wave` to the members of the trial, or else its next planned wave. */
   '/grove/trial/widen': method({
     role: 'publish',
     params: widenParams,
     result: result<Published>(),
-    run: (call, request) => takeStep(call, 'widen', request),
+    run: (call: DeployCaller, request) => takeStep(call, 'widen', request),
   }),
   /** Lets a paused trial go on. */
   '/grove/trial/resume': method({
     role: 'publish',
     params: resumeParams,
     result: result<Published>(),
-    run: (call, request) => takeStep(call, 'resume', request),
+    run: (call: DeployCaller, request) => takeStep(call, 'resume', request),
   }),
 };

@@ -28,8 +28,7 @@ import { bakeLeftMs, endedApps, failsOtherwise, type JudgedMember, keptNames, pl
 import type { DeploySystem } from '../../system.ts';
 import { trialMachineOf } from '../actors/trial-state.ts';
 import { judgementOf } from '../actors/trial-watch.ts';
-import type { TrialContext } from '../machine/trial-steps.ts';
-import { abortedByChange, abortedWithoutReason } from '../machine/trial-steps.ts';
+import { abortedByChange, abortedWithoutReason, type TrialContext } from '../machine/trial-steps.ts';
 import { trialsNote } from '../ports/trial-notes.ts';
 import {
   describeTrial,
