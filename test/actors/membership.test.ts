@@ -1,7 +1,7 @@
 /** How a node joins and leaves a grove. Only the network and the clock are simulated. */
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { GroveStore } from '../../src/ports/index.ts';
+import type { DeployStore } from '../../src/deploy/ports.ts';
 import { HandMadePeer } from './hand-made-peer.ts';
 import { operator, signerOf, TestGrove, type TestNode, until } from './test-grove.ts';
 
@@ -237,7 +237,7 @@ describe('leaving a grove', () => {
 
   // g[verify membership.leave-failed]
   it.each(['StoreError', 'Error'])('that fails with a %s changes nothing', async (name) => {
-    const failing = (store: GroveStore): GroveStore => ({
+    const failing = (store: DeployStore): DeployStore => ({
       ...store,
       leave: () => {
         throw Object.assign(new Error('no room'), { name, code: 'disk_full' });

@@ -3,8 +3,9 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { AnyActorRef } from 'xstate';
 import { plainWork } from '../../actors/index.ts';
+import type { DeployStore } from '../../src/deploy/ports.ts';
 import { verdictsOf } from '../../src/deploy/rollouts/actors/member-verdicts.ts';
-import type { GroveStore, PayloadCommit, Signer } from '../../src/ports/index.ts';
+import type { PayloadCommit, Signer } from '../../src/ports/index.ts';
 import { LinkChunks, restartsMax } from '../../src/protocol/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
@@ -23,12 +24,12 @@ function mistake(): void {
   throw new Error('a mistake of ours');
 }
 
-function mistakenCommit(store: GroveStore): GroveStore {
+function mistakenCommit(store: DeployStore): DeployStore {
   return lookAtCommits(store, mistake);
 }
 
-function mistakenAfterCommit(store: GroveStore): GroveStore {
-  const failing = (commit: GroveStore['commitPayload']) => (version: PayloadCommit) => {
+function mistakenAfterCommit(store: DeployStore): DeployStore {
+  const failing = (commit: DeployStore['commitPayload']) => (version: PayloadCommit) => {
     commit(version);
     mistake();
   };
@@ -37,7 +38,7 @@ function mistakenAfterCommit(store: GroveStore): GroveStore {
 }
 
 function mistaken(method: 'savePeers' | 'formerMembers' | 'parked' | 'appendEvents') {
-  return (store: GroveStore): GroveStore => ({
+  return (store: DeployStore): DeployStore => ({
     ...store,
     [method]: (...parameters: never[]) => {
       mistake();

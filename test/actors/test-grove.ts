@@ -8,14 +8,13 @@ import { findAdvice } from '../../src/daemon/problems/advice.ts';
 import { findProblems } from '../../src/daemon/problems/problems.ts';
 import type { AppAsk } from '../../src/deploy/apps/rules/app-types.ts';
 import { brotli } from '../../src/deploy/files/brotli.ts';
-import type { BlockStore, DefinitionVerifier } from '../../src/deploy/ports.ts';
+import type { BlockStore, DefinitionVerifier, DeployStore } from '../../src/deploy/ports.ts';
 import type { Rollout } from '../../src/deploy/rollouts/methods/results.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
 import { createDeploySystem, type DeploySystem, type DeploySystemOptions } from '../../src/deploy/system.ts';
 import type {
   Clock,
-  GroveStore,
   LinkTransport,
   PayloadCommit,
   Random,
@@ -75,7 +74,7 @@ export interface NodeOptions {
   readonly supervisor?: DeploySystemOptions['supervisor'];
   readonly strictTimestampWindow?: boolean;
   /** Changes the store as the node sees it. */
-  readonly wrapStore?: (store: GroveStore) => GroveStore;
+  readonly wrapStore?: (store: DeployStore) => DeployStore;
   /** Default: the key of the node's number. */
   readonly signer?: Signer;
   readonly wrapSigner?: (signer: Signer) => Signer;
@@ -97,7 +96,7 @@ const flushAtOnce: FlushFile = (descriptor, done) => {
 };
 
 /** A store that passes each commit to `look` first. An error thrown there becomes the error of the commit. */
-export function lookAtCommits(store: GroveStore, look: (commit: PayloadCommit) => void): GroveStore {
+export function lookAtCommits(store: DeployStore, look: (commit: PayloadCommit) => void): DeployStore {
   return {
     ...store,
     commitPayload: (commit) => {

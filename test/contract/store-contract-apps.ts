@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { AppChange, AppRow, NewOperation } from '../../src/deploy/apps/ports/app-store.ts';
 import type { AppDefinition } from '../../src/deploy/apps/rules/app-types.ts';
 import { leftSecretsMax } from '../../src/deploy/apps/rules/index.ts';
-import type { GroveStore } from '../../src/ports/store.ts';
+import type { DeployStore } from '../../src/deploy/ports.ts';
 import { groveId, leaderFingerprint, payloadCommit, text } from '../store/payload-fixture.ts';
 
 const at = '2026-05-07T12:35:00Z';
@@ -84,7 +84,7 @@ const mapped = (appParam = 'greeting', groveParam = 'hail', appliedSeq = 1): Par
 });
 const ending = { app: 'web', at, durationMs: 12, exitCode: 0, signal: null, detail: null, output: 'done' };
 
-export function apps(store: () => GroveStore): void {
+export function apps(store: () => DeployStore): void {
   // g[verify apps.store]
   it('returns the created apps in ascending order', () => {
     const [mail, web] = [rowOf('mail', { installed: false }), rowOf('web')];
@@ -150,7 +150,7 @@ export function apps(store: () => GroveStore): void {
   });
 }
 
-export function operations(store: () => GroveStore): void {
+export function operations(store: () => DeployStore): void {
   const begun = (): number => {
     store().apps.createApp(rowOf('web'));
     const values = [{ name: 'greeting', value: 'kia ora' }];
@@ -277,7 +277,7 @@ export function operations(store: () => GroveStore): void {
   });
 }
 
-export function mappings(store: () => GroveStore): void {
+export function mappings(store: () => DeployStore): void {
   const hail = (value: string) => ({ params: [text('hail', value), text('other', 'x')] });
   const follow = (): void => {
     store().commitPayload(payloadCommit(1, hail('hello')));

@@ -1,7 +1,7 @@
 /** The part of the store's contract that concerns the grove: payloads, their projections, leaving. */
 import { randomBytes } from 'node:crypto';
 import { expect, it } from 'vitest';
-import type { GroveStore } from '../../src/ports/store.ts';
+import type { DeployStore } from '../../src/deploy/ports.ts';
 import {
   event,
   fingerprint,
@@ -18,7 +18,7 @@ import { audit, everything, numbersFrom, seqsOf } from './store-contract-helpers
 
 const floor = { groveId, leaderFingerprint, seqMax: 0 };
 
-export function payloads(store: () => GroveStore): void {
+export function payloads(store: () => DeployStore): void {
   it('an empty store has no membership', () => {
     expect(store().membership()).toBeNull();
     expect(store().params()).toEqual([]);
@@ -224,7 +224,7 @@ export function payloads(store: () => GroveStore): void {
   });
 }
 
-export function projections(store: () => GroveStore): void {
+export function projections(store: () => DeployStore): void {
   // g[verify store.version-seq]
   it('numbers each param with the payload that last changed it', () => {
     const rows = () =>
@@ -312,7 +312,7 @@ export function projections(store: () => GroveStore): void {
   });
 }
 
-export function leaving(store: () => GroveStore): void {
+export function leaving(store: () => DeployStore): void {
   // g[verify store.leave]
   it('forgets the grove but not what happened', () => {
     store().commitPayload(payloadCommit(7, { params: [text('greeting', 'hi')] }, { audit }));

@@ -1,5 +1,7 @@
 /** Helpers for the contract of the store port. */
-import type { AuditEntry, GroveStore } from '../../src/ports/store.ts';
+
+import type { DeployStore } from '../../src/deploy/ports.ts';
+import type { AuditEntry } from '../../src/ports/store.ts';
 
 export const audit: AuditEntry = {
   at: '2026-05-07T12:35:00Z',
@@ -18,7 +20,7 @@ export function numbersFrom(first: number, last: number): readonly number[] {
 }
 
 /** Everything that the store can return, to prove that a refused call changed nothing. */
-export function everything(store: GroveStore): { readonly [part: string]: unknown } {
+export function everything(store: DeployStore): { readonly [part: string]: unknown } {
   return {
     membership: store.membership(),
     params: store.params(),

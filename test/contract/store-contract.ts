@@ -1,12 +1,12 @@
 /** The contract of the store port, for every implementation. */
 import { afterEach, beforeEach, describe } from 'vitest';
-import type { GroveStore } from '../../src/ports/store.ts';
+import type { DeployStore } from '../../src/deploy/ports.ts';
 import { apps, mappings, operations } from './store-contract-apps.ts';
 import { leaving, payloads, projections } from './store-contract-grove.ts';
 import { addressBook, eventsAndAudit, reports, setAside } from './store-contract-records.ts';
 
 export interface StoreUnderTest {
-  readonly store: GroveStore;
+  readonly store: DeployStore;
   /** Closes the store and deletes its files. */
   dispose(): void;
 }
@@ -14,7 +14,7 @@ export interface StoreUnderTest {
 export function storeContract(name: string, open: () => StoreUnderTest): void {
   describe(`store contract: ${name}`, () => {
     let opened: StoreUnderTest;
-    let store: GroveStore;
+    let store: DeployStore;
 
     beforeEach(() => {
       opened = open();

@@ -1,6 +1,6 @@
 /** The check `held-change-stays`: quiet in each way in which a change is lost, and loud with a planted mistake. */
 import { describe, expect, it } from 'vitest';
-import type { GroveStore } from '../../src/ports/index.ts';
+import type { DeployStore } from '../../src/deploy/ports.ts';
 import type { Check } from '../../src/simulation/checks/index.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';
 import { at, minute, publishes, second } from '../../src/simulation/scenarios/steps.ts';
@@ -61,7 +61,7 @@ const plans: { readonly [title: string]: Plan } = {
   ),
 };
 
-function failedChecks(plan: Plan, mistake: (store: GroveStore) => GroveStore): readonly string[] {
+function failedChecks(plan: Plan, mistake: (store: DeployStore) => DeployStore): readonly string[] {
   const { world, violations } = play({
     seed: 3,
     nodes: 5,
@@ -75,7 +75,7 @@ function failedChecks(plan: Plan, mistake: (store: GroveStore) => GroveStore): r
 }
 
 /** Members forget which payloads they replaced. */
-function forgetful(store: GroveStore): GroveStore {
+function forgetful(store: DeployStore): DeployStore {
   return {
     ...store,
     commitPayloadUnflushed: ({ replaced: _, ...commit }) => store.commitPayloadUnflushed(commit),

@@ -7,7 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { enqueueActions } from 'xstate';
 import { reportsActor as reports } from '../../actors/gossip/reports-actor.ts';
 import { providedSupervisor } from '../../actors/provide.ts';
-import type { Clock, GroveStore, Link, LinkTransport } from '../../src/ports/index.ts';
+import type { DeployStore } from '../../src/deploy/ports.ts';
+import type { Clock, Link, LinkTransport } from '../../src/ports/index.ts';
 import { reportsComeInTime } from '../../src/simulation/checks/reports-come-in-time.ts';
 import { type Plan, type PlayOptions, play } from '../../src/simulation/plan/index.ts';
 import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';
@@ -242,7 +243,7 @@ describe('a member left behind is found', () => {
 describe('a claim without a payload on the disk is found', () => {
   it('a store that acknowledges a write without writing', () => {
     const mistakes = at(2, (ports) => {
-      const store: GroveStore = { ...ports.store, commitPayloadUnflushed: () => {} };
+      const store: DeployStore = { ...ports.store, commitPayloadUnflushed: () => {} };
       return { ...ports, store };
     });
     expect(found({ mistakes })).toContain('claims-are-stored');
@@ -265,7 +266,7 @@ describe('the check for failed nodes reports', () => {
       throw new Error('a mistake of ours');
     };
     const mistakes = at(2, (ports) => {
-      const store: GroveStore = { ...ports.store, commitPayloadUnflushed: broken };
+      const store: DeployStore = { ...ports.store, commitPayloadUnflushed: broken };
       return { ...ports, store };
     });
     const plan: Plan = Array.from({ length: 12 }, (_, count) => ({

@@ -3,8 +3,9 @@
  * node's process.
  */
 
+import type { DeployStore } from '../../deploy/ports.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
-import type { GroveStore, PayloadCommit } from '../../ports/index.ts';
+import type { PayloadCommit } from '../../ports/index.ts';
 import { StoreError } from '../../store/index.ts';
 import type { ChangePoint } from './simulated-hooks.ts';
 import type { UnflushedWrites } from './unflushed-writes.ts';
@@ -32,7 +33,7 @@ interface DiskConditions {
 }
 
 /** The store as one process of the node uses it. A dead process cannot write any more. */
-export function diskOf(store: DeployNodeStore, around: DiskConditions): GroveStore {
+export function diskOf(store: DeployNodeStore, around: DiskConditions): DeployStore {
   const refuse = () => {
     if (around.isDead()) throw new StoreError('io', 'the process is gone');
     if (around.isFull()) throw new StoreError('disk_full', 'the disk is full: make room');

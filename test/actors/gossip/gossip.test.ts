@@ -1,6 +1,6 @@
 /** How payloads spread among whole nodes, some of them played by the test; everything real but network and clock. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { GroveStore } from '../../../src/ports/index.ts';
+import type { DeployStore } from '../../../src/deploy/ports.ts';
 import { StoreError } from '../../../src/store/store-error.ts';
 import { forged, HandMadePeer } from '../hand-made-peer.ts';
 import { lookAtCommits, rollout, TestGrove, type TestNode } from '../test-grove.ts';
@@ -38,7 +38,7 @@ describe('a payload', () => {
   // g[verify gossip.relay-before-store]
   it('a member with a full disk forwards a payload and never claims it', async () => {
     let full = false;
-    const wrapStore = (store: GroveStore) =>
+    const wrapStore = (store: DeployStore) =>
       lookAtCommits(store, () => {
         if (full) throw new StoreError('disk_full', 'the disk is full: make room');
       });
@@ -64,7 +64,7 @@ describe('a payload', () => {
   // g[verify gossip.relay-before-store]
   it('a member sends a payload on before it begins to store it', async () => {
     const steps: string[] = [];
-    const wrapStore = (store: GroveStore) => lookAtCommits(store, () => steps.push('stores it'));
+    const wrapStore = (store: DeployStore) => lookAtCommits(store, () => steps.push('stores it'));
     const nodes = await grove.formed(3, (number) => (number === 2 ? { wrapStore } : {}));
     const [leader, between, last] = nodes as [TestNode, TestNode, TestNode];
     grove.network.cut(leader.transport, last.transport);

@@ -1,6 +1,6 @@
 /** Reports of members on their way to the leader, between whole nodes. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { GroveStore } from '../../../src/ports/index.ts';
+import type { DeployStore } from '../../../src/deploy/ports.ts';
 import { StoreError } from '../../../src/store/store-error.ts';
 import { appOf, create, map } from '../../deploy/apps/actors/app-fixture.ts';
 import { lookAtCommits, rollout, TestGrove, type TestNode } from '../test-grove.ts';
@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => grove.close());
 
-function wrapStore(store: GroveStore): GroveStore {
+function wrapStore(store: DeployStore): DeployStore {
   return lookAtCommits(store, () => {
     if (isFull) throw new StoreError('disk_full', 'the disk is full: make room');
   });

@@ -1,6 +1,6 @@
 /** A member that cannot write: with a full SQLite database, and with writes that fail for a while. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { GroveStore } from '../../../src/ports/index.ts';
+import type { DeployStore } from '../../../src/deploy/ports.ts';
 import { StoreError } from '../../../src/store/store-error.ts';
 import { lookAtCommits, type NodeOptions, TestGrove, type TestNode } from '../test-grove.ts';
 
@@ -13,7 +13,7 @@ beforeEach(() => {
 afterEach(() => grove.close());
 
 /** Fails every commit while `full`. */
-function wrapStore(store: GroveStore): GroveStore {
+function wrapStore(store: DeployStore): DeployStore {
   return lookAtCommits(store, () => {
     if (full) throw new StoreError('disk_full', 'the disk is full: make room');
   });

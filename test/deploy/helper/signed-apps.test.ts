@@ -148,7 +148,7 @@ async function start({ hasHelper = true, dataDir = withDatabase(temporaryDirecto
     return outcome.stdout;
   };
   if (isNew) await run('init');
-  const store = oncePerNode(({ ports }) => ports.store)(node.system.supervisor.system);
+  const store = oncePerNode(deploying(({ ports }) => ports.store))(node.system.supervisor.system);
   const report = () => storedApps(store);
   return {
     node,

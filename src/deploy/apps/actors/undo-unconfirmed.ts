@@ -16,10 +16,9 @@ import { type AnyActorRef, createActor } from 'xstate';
 import { callbackActor } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { stopWithOrphans } from '../../../../machines/index.ts';
-import type { GroveStore } from '../../../ports/index.ts';
 import { rejoinRouteNote } from '../../../ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
-import type { ChangeHandler, ChangeOutcome, RunningTask } from '../../ports.ts';
+import type { ChangeHandler, ChangeOutcome, DeployStore, RunningTask } from '../../ports.ts';
 import type { AppSeed, CheckerToHealth, ToChecker } from '../machine/app-events.ts';
 import type {
   ChangeDone,
@@ -88,7 +87,7 @@ export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef): () => vo
 }
 
 // g[impl healing.cut-off] g[impl healing.withdrawn]
-function situationOf(store: GroveStore, name: string, { link }: UnconfirmedChange) {
+function situationOf(store: DeployStore, name: string, { link }: UnconfirmedChange) {
   const rejoinRoute = store.note(rejoinRouteNote);
   const unconfirmedApps = store.note(unconfirmedAppsNote);
   if (!unconfirmedApps?.some((app) => app.name === name)) return 'over';
@@ -280,7 +279,7 @@ function actorsOnRecord(
 
 /** Builds `AppFacts` from the node's record, with the last good definition as the current definition. */
 function factsOf(
-  { apps }: GroveStore,
+  { apps }: DeployStore,
   app: RecordedApp,
   { definition, isEarlierDefinition }: UnconfirmedChange,
 ): AppFacts {

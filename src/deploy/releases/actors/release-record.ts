@@ -9,10 +9,9 @@
 import { allHeads, turnBytesMax } from '../../../../actors/payloads/stored-history.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { PublishRequest } from '../../../../machines/publisher/publisher-events.ts';
-import type { GroveStore } from '../../../ports/index.ts';
 import { appOfParam, appValues, differenceOf, payloadView, withoutTrial } from '../../../protocol/index.ts';
 import type { Payload, Place, RequestActor } from '../../../protocol/types.ts';
-import type { RecordStep } from '../../ports.ts';
+import type { DeployStore, RecordStep } from '../../ports.ts';
 import {
   isUndecided,
   nextAppRecord,
@@ -52,7 +51,7 @@ export function recordStepOf(sources: ReportSources, published: Published): Reco
 // i[impl release.completed]
 /** Takes in the stored versions that the record has missed. Yields when a turn is used up. */
 export function* completeRecord(
-  store: GroveStore,
+  store: DeployStore,
   hashInForce: () => string | undefined,
 ): Generator<undefined> {
   const isBehind = () => hashInForce() !== undefined && store.releases.progress()?.hash !== hashInForce();
@@ -71,10 +70,10 @@ export function* completeRecord(
 }
 
 /** Requests that wait at the same time continue one walk, so that no version is read twice. */
-const pausedWalks = new WeakMap<GroveStore, { walk: Generator<undefined>; position: string }>();
+const pausedWalks = new WeakMap<DeployStore, { walk: Generator<undefined>; position: string }>();
 
 /** Reads each missed version once, and yields after every `turnBytesMax` of payloads. */
-function* takeInMissed(store: GroveStore): Generator<undefined> {
+function* takeInMissed(store: DeployStore): Generator<undefined> {
   const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
   const seqs = allHeads(store)
     .map(({ seq }) => seq)
@@ -124,7 +123,7 @@ interface StepOptions {
 }
 
 function stepOf(
-  { releases }: GroveStore,
+  { releases }: DeployStore,
   version: RecordedVersion,
   { hash, evidenceOf, judgesUndecided }: StepOptions,
 ): RecordStep {
@@ -140,7 +139,7 @@ function stepOf(
 }
 
 /** The apps whose records a version can change. Reading all reports for all apps at each version would be too slow for a large grove. */
-function concernedApps(releases: GroveStore['releases'], version: RecordedVersion): readonly string[] {
+function concernedApps(releases: DeployStore['releases'], version: RecordedVersion): readonly string[] {
   const { before, after } = version;
   const appsOf = (places: readonly Place[]) => places.flatMap(({ name }) => appOfParam(name) ?? []);
   const differs = (field: 'members' | 'groups') =>

@@ -1,13 +1,13 @@
 /** On the leader: which release of an app each member runs, or has failed with, by its last report. */
 
-import type { GroveStore } from '../../../ports/index.ts';
 import { type KnownReport, listedApp, listedAppsOf } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
+import type { DeployStore } from '../../ports.ts';
 import { noAppRecord, oldestOpenSeq, troublesOf, type Witness, witnessOf } from '../../rules.ts';
 import { reportedDefinitions } from './reported-definitions.ts';
 
 export interface ReportSources {
-  readonly store: GroveStore;
+  readonly store: DeployStore;
   readonly reportOf: (fingerprint: string) => KnownReport | undefined;
 }
 

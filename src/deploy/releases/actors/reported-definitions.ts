@@ -1,8 +1,8 @@
 /** Finds the definitions that a report is about. A member that is off or behind runs what an earlier version assigned. */
 
-import type { GroveStore } from '../../../ports/index.ts';
 import { definitionsOf, payloadView } from '../../../protocol/index.ts';
 import type { Payload, ReportFacts } from '../../../protocol/types.ts';
+import type { DeployStore } from '../../ports.ts';
 import { appChangesAt } from './app-changes-at.ts';
 
 type Definitions = ReturnType<typeof definitionsOf>;
@@ -14,7 +14,7 @@ const assignedEarlier = new WeakMap<
 >();
 
 /** Returns a look-up. If it is asked about the newest reports first, it reads at most one version for each change of the app. */
-export function reportedDefinitions(store: GroveStore, current: Payload) {
+export function reportedDefinitions(store: DeployStore, current: Payload) {
   // `payload` assigns what the version `seq` did, except for the apps in `changed`.
   let payload: Payload | null = current;
   let { seq } = current;

@@ -7,7 +7,7 @@
 import { allHeads } from '../../../../actors/index.ts';
 import { keyOf, StoreCache } from '../../../operator/history-cache.ts';
 import { turnsOn } from '../../../operator/turns.ts';
-import type { GroveStore, VersionHead } from '../../../ports/index.ts';
+import type { VersionHead } from '../../../ports/index.ts';
 import {
   appValues,
   definitionIn,
@@ -20,6 +20,7 @@ import {
 } from '../../../protocol/index.ts';
 import type { SignedDefinition } from '../../apps/methods/fleet-results.ts';
 import type { DeployView } from '../../method.ts';
+import type { DeployStore } from '../../ports.ts';
 import type { ReleaseName } from '../../rules.ts';
 import { appChangesAt } from '../actors/app-changes-at.ts';
 import { originOf } from '../actors/release-record.ts';
@@ -47,7 +48,7 @@ interface VersionSummary {
 }
 
 const summaries = new StoreCache<VersionSummary>();
-const indexes = new WeakMap<GroveStore, { readonly key: string; readonly index: ReleaseIndex }>();
+const indexes = new WeakMap<DeployStore, { readonly key: string; readonly index: ReleaseIndex }>();
 
 // i[impl release.name]
 export async function releaseIndex({ store, system, clock }: DeployView): Promise<ReleaseIndex> {
@@ -102,7 +103,7 @@ export async function releaseIndex({ store, system, clock }: DeployView): Promis
 
 /** `read` has the values that were hashed already, because most versions repeat the definitions of the version before. */
 function summarize(
-  store: GroveStore,
+  store: DeployStore,
   head: VersionHead,
   read: Map<string, StoredDefinition | null>,
 ): VersionSummary | null {

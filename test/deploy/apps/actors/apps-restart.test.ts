@@ -1,8 +1,7 @@
 /** Apps after a restart of the node or of a failed actor, and the cost of a payload with many apps. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { AnyActorRef } from 'xstate';
-import type { AppStore } from '../../../../src/deploy/ports.ts';
-import type { GroveStore } from '../../../../src/ports/index.ts';
+import type { AppStore, DeployStore } from '../../../../src/deploy/ports.ts';
 import { TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';
 
@@ -204,7 +203,7 @@ describe('the actuator', () => {
   // g[verify actuation.full-disk]
   it('a node continues after its disk was full for a while', async () => {
     let full = false;
-    const wrapStore = (store: GroveStore): GroveStore => {
+    const wrapStore = (store: DeployStore): DeployStore => {
       const refuse = () => {
         if (full) throw Object.assign(new Error('no room left'), { name: 'StoreError', code: 'disk_full' });
       };
@@ -273,7 +272,7 @@ describe('two hundred apps with a thousand mappings', () => {
 });
 
 /** Notes each row that is read, with the app it is of. */
-function countReads(looked: string[]): (store: GroveStore) => GroveStore {
+function countReads(looked: string[]): (store: DeployStore) => DeployStore {
   const count = <Args extends readonly unknown[], Row>(
     name: string,
     read: (...args: Args) => readonly Row[],
