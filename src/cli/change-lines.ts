@@ -3,7 +3,7 @@
 import { shownConcern, withoutHashes } from '../deploy/rules.ts';
 import { releaseName } from '../text/index.ts';
 import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answer-types.ts';
-import { labelList, type Output, safe, sentenceCharactersMax, short } from './output.ts';
+import { labelList, labelsOf, type Output, safe, safeSentence, short } from './output.ts';
 import { briefChange, valueChange } from './value-change.ts';
 
 type Change = ChangeAnswer & { readonly old_label?: string; readonly isForeseen?: true };
@@ -53,10 +53,10 @@ export function showConcerned(
   { line }: Output,
   { concerns = [], retry }: Pick<PublishedAnswer, 'concerns' | 'retry'>,
 ): void {
-  for (const text of groupedConcerns(concerns)) line(safe(text, sentenceCharactersMax));
+  for (const text of groupedConcerns(concerns)) line(safeSentence(text));
   if (retry === undefined) return;
   const { failing, held } = retry;
-  if (failing.length > 0) line(`asked to try again: ${labelList(failing.map(({ label }) => label))}`);
+  if (failing.length > 0) line(`asked to try again: ${labelList(labelsOf(failing))}`);
   else if (held.length === 0) line('no member has reported such a failure');
 }
 
@@ -85,6 +85,16 @@ export function levelText(
 /** The level of a value, and whether it is on trial. */
 export function sourceText(source: SourceAnswer, article?: string): string {
   return `${levelText(source, article)}${source.tried === true ? ', on trial' : ''}`;
+}
+
+/** Follows the name of a changed value. Empty for a value of the grove that is in force, without `more`. */
+export function levelRemark(source: SourceAnswer, more: readonly string[] = []): string {
+  const remarks = [
+    ...((source.group ?? source.member) === undefined ? [] : [`for ${levelText(source)}`]),
+    ...(source.tried === true ? ['on trial'] : []),
+    ...more,
+  ];
+  return remarks.length === 0 ? '' : ` (${remarks.join(', ')})`;
 }
 
 /** Whether the value is the grove's, and in force. The line then needs no level. */
@@ -164,12 +174,8 @@ function describe(change: Change, linesOf: typeof valueChange): readonly string[
 }
 
 function describeValue(change: Change, linesOf: typeof valueChange): readonly string[] {
-  const { name = '', old_value = null, new_value = null, group, member, tried } = change;
-  const remarks = [
-    ...(group === undefined && member === undefined ? [] : [`for ${levelText(change)}`]),
-    ...(tried === true ? ['on trial'] : []),
-  ];
-  const remark = remarks.length === 0 ? '' : ` (${remarks.join(', ')})`;
+  const { name = '', old_value = null, new_value = null } = change;
+  const remark = levelRemark(change);
   const named = `${safe(name)}${remark}`;
   if (change.change === 'param-set' && new_value === null)
     return [`~ ${named}: a secret ${change.isForeseen ? 'would be' : 'was'} set`];
@@ -178,6 +184,6 @@ function describeValue(change: Change, linesOf: typeof valueChange): readonly st
   const [from, to] = [withoutHashes(old_value), withoutHashes(new_value)];
   return [
     ...(from === to ? [`~ ${named}:`] : linesOf(name, from, to, remark)),
-    ...change.file_lines.map((line) => `    ${safe(line, sentenceCharactersMax)}`),
+    ...change.file_lines.map((line) => `    ${safeSentence(line)}`),
   ];
 }

@@ -4,7 +4,6 @@
  * names fit: `<member|group>`.
  */
 
-import type { Command } from 'commander';
 import type { AnswerOf, MethodName } from '../daemon/methods/index.ts';
 import type { AppParamView } from '../deploy/apps/methods/results.ts';
 import { type OperatorClient, OperatorError } from '../operator/index.ts';
@@ -15,6 +14,7 @@ import { type Position, positionAfter } from './command-line.ts';
 import { connect } from './connect.ts';
 import type { CtlIo } from './context.ts';
 import { CtlError } from './exit.ts';
+import type { CtlCommand } from './help.ts';
 import { withHostVariables } from './host-variables.ts';
 import { safe } from './output.ts';
 
@@ -40,7 +40,11 @@ type RowOf<List> = List extends readonly (infer Row)[] ? Row : never;
 
 // i[impl ctl.completion]
 /** Prints one name a line. `words` stand before the cursor. Prints nothing when there is no node to ask. */
-export async function printCompletions(program: Command, words: readonly string[], io: CtlIo): Promise<void> {
+export async function printCompletions(
+  program: CtlCommand,
+  words: readonly string[],
+  io: CtlIo,
+): Promise<void> {
   await addCommands(program, () => async () => {}, words);
   const position = positionAfter(program, words);
   const names = position.open?.argChoices ?? (await askNode(position, io));

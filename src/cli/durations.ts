@@ -3,7 +3,7 @@ import { InvalidArgumentError } from 'commander';
 import type { CommandContext } from './context.ts';
 import { count } from './output.ts';
 
-const secondsIn: { readonly [unit: string]: number } = { '': 1, s: 1, m: 60, h: 3_600, d: 86_400 };
+export const secondsIn: { readonly [unit: string]: number } = { '': 1, s: 1, m: 60, h: 3_600, d: 86_400 };
 
 /** A parser for commander that returns seconds. A number without a unit is seconds. */
 export function secondsUpTo(daysMax: number): (text: string) => number {

@@ -19,28 +19,40 @@ export const exitCodes = {
 
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
+type CtlErrorOptions = ErrorOptions & { readonly details?: CtlError['details'] };
+
 /** Ends the command. Printed as `{"error":{…}}` with --json, as words otherwise. */
 export class CtlError extends Error {
   readonly exitCode: ExitCode;
   readonly code: string;
   readonly details: { readonly [key: string]: Json } | undefined;
 
-  constructor(
-    exitCode: ExitCode,
-    code: string,
-    message: string,
-    options: ErrorOptions & { readonly details?: { readonly [key: string]: Json } | undefined } = {},
-  ) {
+  constructor(exitCode: ExitCode, code: string, message: string, options: CtlErrorOptions = {}) {
     super(message, options);
     this.name = 'CtlError';
     this.exitCode = exitCode;
     this.code = code;
     this.details = options.details;
   }
+
+  /** The same error for scripts, in other words for people. */
+  reworded(message: string): CtlError {
+    return new CtlError(this.exitCode, this.code, message, { cause: this, details: this.details });
+  }
 }
 
 export function usageError(message: string, options?: ErrorOptions): CtlError {
   return new CtlError(exitCodes.usage, 'usage', message, options);
+}
+
+export function refusal(message: string, options?: CtlErrorOptions): CtlError {
+  return new CtlError(exitCodes.refused, 'requirements_invalid', message, options);
+}
+
+export function isRefusal(
+  error: unknown,
+): error is CtlError & { readonly exitCode: typeof exitCodes.refused } {
+  return error instanceof CtlError && error.exitCode === exitCodes.refused;
 }
 
 /** For a refusal that the command line finds before the node could. */

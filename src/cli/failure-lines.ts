@@ -1,7 +1,6 @@
 /** The short form of a failure: what failed where, its cause, and the next step. */
-
 import type { SharedFailure } from '../deploy/rollouts/methods/results.ts';
-import { type Output, safe, sentenceCharactersMax } from './output.ts';
+import { safeSentence, type Output } from './output.ts';
 
 // i[impl ctl.failures]
 export function showFailure(
@@ -12,8 +11,8 @@ export function showFailure(
   if (defersFailures) return;
   const { text, cause, next, actions = [], cause_seq, way_back } = failure;
   const field = (name: string, value: string) =>
-    line(`  ${style.dim(name.padEnd(5))}  ${safe(value, sentenceCharactersMax)}`);
-  line(style.bad(safe(text, sentenceCharactersMax)));
+    line(`  ${style.dim(name.padEnd(5))}  ${safeSentence(value)}`);
+  line(style.bad(safeSentence(text)));
   field('cause', cause);
   for (const text of printed === '' ? [] : printed.split('\n')) line(`    | ${text}`);
   // A command that stands alone needs no quotes.

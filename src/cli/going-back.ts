@@ -1,7 +1,9 @@
 /** What `apps rollback`, `undo` and `revert` share: their options, and the wait for the files of an earlier release. */
-import { type Command, Option } from 'commander';
+
+import { Option } from 'commander';
 import type { CommandContext } from './context.ts';
 import { CtlError } from './exit.ts';
+import type { CtlCommand } from './help.ts';
 import { addPublishOptions, type PublishOptions, publishParams } from './publish-options.ts';
 
 export interface GoingBackOptions extends PublishOptions {
@@ -9,7 +11,7 @@ export interface GoingBackOptions extends PublishOptions {
 }
 
 /** Scripts pass `--yes`, although these commands ask nothing: each risk is a guard. */
-export function addGoingBackOptions(command: Command): Command {
+export function addGoingBackOptions(command: CtlCommand): CtlCommand {
   return addPublishOptions(command.addOption(new Option('--yes').hideHelp()));
 }
 

@@ -1,5 +1,5 @@
 /** Helpers for declaring commands and their help texts. */
-import type { Command } from 'commander';
+import { Command } from 'commander';
 import { pathOf } from './command-line.ts';
 import type { CommandContext } from './context.ts';
 
@@ -8,16 +8,23 @@ export type Run = (
   action: (context: CommandContext, ...given: never[]) => Promise<void>,
 ) => (...given: unknown[]) => Promise<void>;
 
-// i[impl ctl.help]
-/** The examples at the end of a command's help. */
-export function example(...lines: readonly string[]): string {
-  return `\n${lines.length === 1 ? 'Example' : 'Examples'}:\n${lines.map((line) => `  ${line}`).join('\n')}`;
+export class CtlCommand extends Command {
+  override createCommand(name?: string): CtlCommand {
+    return new CtlCommand(name);
+  }
+
+  // i[impl ctl.help]
+  /** The examples at the end of the help. Each of `endings` follows the command's own words, unless it names the program itself. */
+  examples(...endings: readonly string[]): this {
+    const lines = endings.map((ending) =>
+      ending.includes('seedling-ctl ') ? ending : `seedling-ctl ${pathOf(this)} ${ending}`.trim(),
+    );
+    const heading = lines.length === 1 ? 'Example' : 'Examples';
+    return this.addHelpText('after', `\n${heading}:\n${lines.map((line) => `  ${line}`).join('\n')}`);
+  }
 }
 
-/** Adds examples to a command that is declared in two places. Each of `endings` follows the command's own words. */
-export function withExamples(command: Command, ...endings: readonly string[]): Command {
-  return command.addHelpText(
-    'after',
-    example(...endings.map((ending) => `seedling-ctl ${pathOf(command)} ${ending}`.trim())),
-  );
+/** The parser of an option that may be repeated. */
+export function collect(text: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, text];
 }

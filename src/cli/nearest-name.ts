@@ -6,7 +6,7 @@ import { paramNameOf } from '../protocol/index.ts';
 import { didYouMean } from '../text/index.ts';
 import { namesFor, placeholdersAt } from './completion.ts';
 import type { CommandContext } from './context.ts';
-import { CtlError } from './exit.ts';
+import type { CtlError } from './exit.ts';
 import { withTypedNames } from './typed-names.ts';
 
 const placeholders = ['app', 'app_param', 'param'];
@@ -18,16 +18,14 @@ export async function withNearestName(
   command: Command,
   { client }: CommandContext,
 ): Promise<CtlError> {
-  const { exitCode, code, message, details } = refusal;
   const args = withTypedNames(command, command.processedArgs).flat().map(String);
   try {
     for (const [index, typed] of args.entries()) {
-      if (!Object.values(details ?? {}).includes(typed)) continue;
+      if (!Object.values(refusal.details ?? {}).includes(typed)) continue;
       const position = { command, operands: args.slice(0, index), open: null, values: new Map() };
       for (const placeholder of placeholdersAt(position).filter((name) => placeholders.includes(name))) {
         const hint = await hintAmong(await namesFor(placeholder, await client(), position), typed);
-        if (hint !== null)
-          return new CtlError(exitCode, code, `${message}; ${hint}`, { cause: refusal, details });
+        if (hint !== null) return refusal.reworded(`${refusal.message}; ${hint}`);
       }
     }
   } catch (error) {

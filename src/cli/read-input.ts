@@ -1,5 +1,7 @@
 /** Reads a command's additional input from a file or from standard input. */
 
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expandHome, readTextFile } from '../files/index.ts';
 import { capacityBytesMax, sourceAdvice } from '../protocol/index.ts';
 import { decodeText, fitColumns } from '../text/index.ts';
@@ -40,6 +42,12 @@ export async function readValue(
   if (file !== undefined) return readInput(io, file, binaryRemedy);
   if (given === undefined) throw usageError('give a value, - for standard input, or --file FILE');
   return given === '-' ? readInput(io, given, binaryRemedy) : given;
+}
+
+/** The files of a directory that may be definitions of apps. */
+export function definitionFiles(directory: string): readonly string[] {
+  const names = readdirSync(directory).filter((name) => /^[^.].*\.(ya?ml|json)$/i.test(name));
+  return names.sort().map((name) => join(directory, name));
 }
 
 /** What an input is called in messages about its lines. */

@@ -4,7 +4,15 @@ import { withoutRepeats } from '../protocol/index.ts';
 import { naturalOrder } from '../text/index.ts';
 import type { TrialAnswer } from './answer-types.ts';
 import { furtherOutputs, showFailure } from './failure-lines.ts';
-import { memberTable, type Output, safe, sentenceCharactersMax, table, terminalText } from './output.ts';
+import {
+  labelsOf,
+  type Output,
+  safe,
+  safeSentence,
+  showMemberTable,
+  showTable,
+  terminalText,
+} from './output.ts';
 
 type Failures = NonNullable<TrialAnswer['failures']>;
 
@@ -13,8 +21,8 @@ export function showTrial(output: Output, trial: TrialAnswer): void {
   const { state, text, next, note, outputs = [], failures = [] } = trial;
   // Each failure is a block, in place of the reason in the sentence.
   const headline = failures.length === 0 ? text : `The trial was aborted.${note ? ` ${note}` : ''}`;
-  output.line(output.style[emphasisOf(state)](safe(headline, sentenceCharactersMax)));
-  if (next !== null) output.line(`  next: ${safe(next, sentenceCharactersMax)}`);
+  output.line(output.style[emphasisOf(state)](safeSentence(headline)));
+  if (next !== null) output.line(`  next: ${safeSentence(next)}`);
   for (const failure of failures) showFailure(output, failure);
   const unshown = output.defersFailures && trial.failures ? [] : furtherOutputs(outputs, failures);
   for (const { label, app, output: printed } of unshown) {
@@ -37,7 +45,7 @@ function showWaves(output: Output, { waves = [] }: TrialAnswer): void {
     wave.state,
     String(wave.members_count ?? '-'),
   ]);
-  if (rows.length > 0) output.line(table(output.style, ['WAVE', 'STATE', 'MEMBERS IN ALL'], rows));
+  if (rows.length > 0) showTable(output, ['WAVE', 'STATE', 'MEMBERS IN ALL'], rows);
 }
 
 /** A row does not repeat a failure, or the reason that `headline` gives. */
@@ -47,7 +55,7 @@ function showMembers(
   shownFailures: Failures,
   headline: string,
 ): void {
-  const explained = new Set(shownFailures.flatMap((failure) => failure.members.map(({ label }) => label)));
+  const explained = new Set(shownFailures.flatMap((failure) => labelsOf(failure.members)));
   const reference = output.defersFailures ? 'see below' : 'see above';
   const rows = members
     .toSorted((left, right) => naturalOrder(left.label, right.label))
@@ -55,5 +63,5 @@ function showMembers(
       if (state === 'failed' && !has_tried_values && explained.has(label)) return [label, state, reference];
       return [label, state, headline.includes(text) ? 'see above' : text];
     });
-  if (rows.length > 0) output.line(memberTable(output.style, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows));
+  if (rows.length > 0) showMemberTable(output, ['MEMBER', 'STATE', 'HOW IT STANDS'], rows);
 }

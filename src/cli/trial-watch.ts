@@ -9,7 +9,7 @@ import type { TrialAnswer } from './answer-types.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { stillFetching } from './fetch-wait.ts';
-import { labelList, labelsOf, type Output, safe, sentenceCharactersMax } from './output.ts';
+import { labelList, labelsOf, type Output, safe, safeSentence } from './output.ts';
 import { pause, pollPauseMs, pollPauseMsMin } from './polling.ts';
 import { windowError } from './window-wait.ts';
 
@@ -120,7 +120,7 @@ function failureOf(
   }
   if (waiting) return waiting;
   // Standard output has just shown the reason. A script may drop that stream, so its log needs the reason here.
-  const why = io.stdout.isTTY && !output.json ? '' : `: ${safe(reason ?? text, sentenceCharactersMax)}`;
+  const why = io.stdout.isTTY && !output.json ? '' : `: ${safeSentence(reason ?? text)}`;
   const blamed = members.filter((member) => !['confirmed', 'waiting'].includes(member.state));
   const details = { trial: id, reason, members: labelsOf(blamed) };
   return end === 'aborted'
@@ -159,7 +159,7 @@ class Progress {
     // The sentence names the time left, so it changes more often than the trial does.
     const isNew = step !== this.#shown.step && line !== this.#shown.text;
     if (isNew || performance.now() - this.#shown.at >= repeatEveryMs) {
-      note(safe(line, sentenceCharactersMax));
+      note(safeSentence(line));
       this.#shown = { step, text: line, at: performance.now() };
     }
   }
@@ -169,7 +169,7 @@ class Progress {
     this.#output.progress?.('');
     for (const setback of this.#setbacks)
       if (!reason.includes(setback))
-        this.#output.note(`the bake time began again because ${safe(setback, sentenceCharactersMax)}`);
+        this.#output.note(`the bake time began again because ${safeSentence(setback)}`);
   }
 }
 

@@ -23,8 +23,7 @@ export function valueChange(
   remark = '',
 ): readonly string[] {
   const named = `${safe(name)}${remark}`;
-  if (to === null) return [`- ${named}`];
-  if (isShort(from ?? '') && isShort(to)) return briefChange(name, from, to, remark);
+  if (to === null || (isShort(from ?? '') && isShort(to))) return briefChange(name, from, to, remark);
   // That a value ends without a line end is worth a remark when that changed.
   const end = [from ?? '', to].some((value) => value.endsWith('\n')) ? '' : '\n';
   const lines = lineDiff(

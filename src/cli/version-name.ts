@@ -1,5 +1,8 @@
 /** How operators name a version on the command line: by its number, or a set-aside one by its hash. */
 import { InvalidArgumentError } from 'commander';
+import { payloadView } from '../protocol/index.ts';
+import type { Json, Payload } from '../protocol/types.ts';
+import type { CommandContext } from './context.ts';
 
 export type VersionName = number | string;
 
@@ -12,4 +15,10 @@ export function versionName(text: string): VersionName {
 /** The fields of a request that name the version. */
 export function versionParams(name: VersionName | undefined) {
   return typeof name === 'string' ? { hash: name } : { seq: name };
+}
+
+/** A version's values, groups and members. Default: the version in force. */
+export async function readVersion(request: CommandContext['request'], name?: VersionName): Promise<Payload> {
+  const { payload } = await request('/grove/payload', versionParams(name));
+  return payloadView(payload as { readonly [key: string]: Json });
 }

@@ -21,15 +21,13 @@ export async function withWorkingLine(
   command: Command,
   { request }: CommandContext,
 ): Promise<CtlError | null> {
-  const { exitCode, code, message, details } = refusal;
   const valuesOf = async (name: string) => (await allValues(request, name)) ?? [];
   try {
     const lines = [
       ...(await appLines(refusal, command, valuesOf)),
       ...(await paramLines(refusal, command, valuesOf)),
     ];
-    if (lines.length === 0) return null;
-    return new CtlError(exitCode, code, [message, ...lines].join('\n'), { cause: refusal, details });
+    return lines.length === 0 ? null : refusal.reworded([refusal.message, ...lines].join('\n'));
   } catch (error) {
     // The refusal matters more than a look-up that failed after it.
     if (error instanceof OperatorError || error instanceof CtlError) return null;

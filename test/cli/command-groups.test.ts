@@ -1,13 +1,13 @@
 /** The command line loads the code of one command, and behaves as if it had loaded all. */
-import { Command } from 'commander';
+import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { addAllCommands, addCommands, commandGroups } from '../../src/cli/command-groups.ts';
-import type { Run } from '../../src/cli/help.ts';
+import { CtlCommand, type Run } from '../../src/cli/help.ts';
 
 const run: Run = () => async () => {};
 
-function emptyProgram(): Command {
-  return new Command('seedling-ctl').option('--data-dir <dir>').option('--json');
+function emptyProgram(): CtlCommand {
+  return new CtlCommand('seedling-ctl').option('--data-dir <dir>').option('--json');
 }
 
 async function declaredFor(...argv: readonly string[]) {
@@ -31,7 +31,7 @@ describe('the groups of commands', () => {
   it.each(commandGroups.map((group) => [[group.below, ...group.names].join(' '), group] as const))(
     'names exactly what is declared: %s',
     async (_title, { names, load }) => {
-      const parent = new Command();
+      const parent = new CtlCommand();
       (await load())(parent, run);
       expect(namesOf(parent)).toEqual(names);
     },

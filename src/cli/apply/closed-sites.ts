@@ -14,8 +14,7 @@ export async function advisingOnClosedSites(apply: (onPlan: OnPlan) => Promise<v
     });
   } catch (cause) {
     if (!(cause instanceof CtlError) || !last.advice) throw cause;
-    const { exitCode, code, message, details } = cause;
-    if (exitCode !== exitCodes.refused && exitCode !== exitCodes.unfollowed) throw cause;
-    throw new CtlError(exitCode, code, `${message}\n${last.advice.text}`, { cause, details });
+    if (cause.exitCode !== exitCodes.refused && cause.exitCode !== exitCodes.unfollowed) throw cause;
+    throw cause.reworded(`${cause.message}\n${last.advice.text}`);
   }
 }

@@ -2,7 +2,7 @@
 import { listedValue } from '../../protocol/index.ts';
 import type { PlannedRequest, ShownChange } from '../../settings/index.ts';
 import type { ChangeAnswer } from '../answer-types.ts';
-import { levelText, showChanges } from '../change-lines.ts';
+import { levelRemark, showChanges } from '../change-lines.ts';
 import { type Output, onOneLine, safe } from '../output.ts';
 import { valueChange } from '../value-change.ts';
 
@@ -52,12 +52,8 @@ export function showApplied(
 function showValue({ line, style }: Output, change: AppliedChange, oldKind: string | undefined): void {
   const { name = '', kind, old_value: from = null, new_value: to = null, hidden = false } = change;
   const isSet = change.change === 'param-set';
-  const remarks = [
-    ...((change.group ?? change.member) === undefined ? [] : [`for ${levelText(change)}`]),
-    ...(change.tried === true ? ['on trial'] : []),
-    ...(isSet && oldKind !== undefined && kind !== oldKind ? [`${safe(oldKind)} → ${safe(kind ?? '')}`] : []),
-  ];
-  const remark = remarks.length === 0 ? '' : ` (${remarks.join(', ')})`;
+  const isConverted = isSet && oldKind !== undefined && kind !== oldKind;
+  const remark = levelRemark(change, isConverted ? [`${safe(oldKind)} → ${safe(kind ?? '')}`] : []);
   const named = `${safe(name)}${remark}`;
   const notShown = 'not shown: it looks like a secret';
   if (!isSet) {

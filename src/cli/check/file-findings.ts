@@ -2,6 +2,7 @@
  * What is wrong with the grove of a params file. A file knows less than the leader: which machines a token has put into a group,
  * and which secrets were set by hand. A finding fails a job for good, so what may be right is only a note.
  */
+
 import {
   type CheckedApps,
   type CheckOptions,
@@ -13,7 +14,7 @@ import type { Finding } from '../../deploy/apps/rules/index.ts';
 import { allValues, groupsOf, isFingerprint, levelsProblem } from '../../protocol/index.ts';
 import type { Member, Payload } from '../../protocol/types.ts';
 import { didYouMeanInstead, editDistance } from '../../text/index.ts';
-import { refusal } from '../signed-files.ts';
+import { refusal } from '../exit.ts';
 import { type FileGrove, withGroupJoined } from './file-grove.ts';
 import { type Remarks, unfollowedValues } from './unfollowed-values.ts';
 

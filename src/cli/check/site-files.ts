@@ -4,7 +4,7 @@ import { groupsOf, secretMark } from '../../protocol/index.ts';
 import type { Member, Payload } from '../../protocol/types.ts';
 import { didYouMeanInstead, plainLabel, secretIn } from '../../text/index.ts';
 import { usageError } from '../exit.ts';
-import { safe } from '../output.ts';
+import { labelsOf, safe } from '../output.ts';
 import { checkGrove } from './file-findings.ts';
 import { type FileGrove, memberCalled, withGroupJoined } from './file-grove.ts';
 
@@ -42,7 +42,7 @@ function findSite(
     return { payload: withGroupJoined(payload, group, [groupMember]), member: groupMember, notes: [] };
   const named = payload.members.filter(({ fp }) => !standIns.has(fp));
   const listed = named.find(({ fp }) => fp === memberCalled(name).fp);
-  const hint = didYouMeanInstead(name, [...groups, ...named.map(({ label }) => label)]);
+  const hint = didYouMeanInstead(name, [...groups, ...labelsOf(named)]);
   if (listed === undefined && (hint !== null || (tokenGroups.size === 0 && groups.length + named.length > 0)))
     throw usageError(`the file names no member or group "${safe(name)}"${hint === null ? '' : `: ${hint}`}`);
   const member = listed ?? memberCalled(name);

@@ -1,6 +1,5 @@
 /** `apps …`: lists the commands for the fleet's apps, and has those for this machine's. */
 
-import type { Command } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { knownStateFields } from '../../deploy/apps/rules/index.ts';
 import {
@@ -22,8 +21,8 @@ import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
 import { usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
-import { fields, safe, showWarnings, table, withWarnings } from '../output.ts';
+import { type CtlCommand, collect, type Run } from '../help.ts';
+import { safe, showFields, shownAsJson, showTable, showWarnings, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
 import { commandWords } from '../words.ts';
 import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
@@ -48,21 +47,20 @@ interface CreateOptions {
 
 const createHelp = `
 An app param is NAME, NAME:KIND, NAME=DEFAULT or NAME:KIND=DEFAULT; kinds are ${paramKinds.join(', ')}.
-CMD is a program and its arguments, with quotes as in a shell. No shell runs it, unless you name one: "sh -c '…'".
-`;
+CMD is a program and its arguments, with quotes as in a shell. No shell runs it, unless you name one: "sh -c '…'".`;
 
-export function addAppsCommands(program: Command, run: Run): void {
+export function addAppsCommands(program: CtlCommand, run: Run): void {
   const apps = program
     .command('apps')
     .description('deploy apps to members, or define and run them on this machine')
-    .addHelpText('after', example('seedling-ctl apps deploy shop.yaml --on sites'));
+    .examples('deploy shop.yaml --on sites');
   // i[impl ctl.overview]
   addFleetCommands(apps.commandsGroup('For the fleet:'), run);
   addMachineCommands(apps.commandsGroup('For this machine:'), run);
   apps.commandsGroup('Help:').helpCommand(true);
 }
 
-function addFleetCommands(apps: Command, run: Run): void {
+function addFleetCommands(apps: CtlCommand, run: Run): void {
   addNewCommand(apps, run);
   addDeployCommand(apps, run);
   addRollbackCommand(apps, run);
@@ -72,7 +70,7 @@ function addFleetCommands(apps: Command, run: Run): void {
   addSignersCommand(apps, run);
 }
 
-function addMachineCommands(apps: Command, run: Run): void {
+function addMachineCommands(apps: CtlCommand, run: Run): void {
   const create = apps
     .command('create')
     .description('create an app, with its app params and the command that runs when they change')
@@ -95,14 +93,8 @@ function addMachineCommands(apps: Command, run: Run): void {
     )
     .option('--on-change <cmd>', 'the command to run when an app param changes')
     .option('--install <cmd>', 'the command that `apps install` runs')
-    .addHelpText(
-      'after',
-      createHelp +
-        example(
-          'seedling-ctl apps create web --param motd=hello --on-change /opt/web/changed',
-          'seedling-ctl apps create --from nginx.yaml',
-        ),
-    )
+    .addHelpText('after', createHelp)
+    .examples('web --param motd=hello --on-change /opt/web/changed', '--from nginx.yaml')
     .action(run(createApp));
   addDeclaredAppCommands(apps, run);
   addReadingCommands(apps, run);
@@ -110,35 +102,28 @@ function addMachineCommands(apps: Command, run: Run): void {
   addTrustCommand(apps, run);
 }
 
-function addReadingCommands(apps: Command, run: Run): void {
-  apps
-    .command('list')
-    .description('the apps of this node')
-    .addHelpText('after', example('seedling-ctl apps list'))
-    .action(run(listApps));
+function addReadingCommands(apps: CtlCommand, run: Run): void {
+  apps.command('list').description('the apps of this node').examples('').action(run(listApps));
   apps
     .command('show')
     .description('one app: its app params, their values, and its last operations')
     .argument('<app>')
-    .addHelpText(
-      'after',
-      example('seedling-ctl apps show web', 'seedling-ctl --json apps show web > web.json'),
-    )
+    .examples('web', 'seedling-ctl --json apps show web > web.json')
     .action(run(showApp));
 }
 
-function addChangingCommands(apps: Command, run: Run): void {
+function addChangingCommands(apps: CtlCommand, run: Run): void {
   apps
     .command('install')
     .description('run the install command of an app')
     .argument('<app>')
-    .addHelpText('after', example('seedling-ctl apps install web'))
+    .examples('web')
     .action(run(installApp));
   apps
     .command('remove')
     .description('remove an app, with its values and mappings; nothing is run')
     .argument('<app>')
-    .addHelpText('after', example('seedling-ctl apps remove web'))
+    .examples('web')
     .action(run(removeApp));
   const param = apps.command('param').description('set or unset one app param');
   const set = param
@@ -149,19 +134,16 @@ function addChangingCommands(apps: Command, run: Run): void {
     .argument('[value]', 'the value; - reads it from standard input')
     .option('--file <file>', 'read the value from a file')
     .addOption(acceptOption())
-    .addHelpText('after', `${example('seedling-ctl apps param set web greeting "kia ora"')}\n\n${valueHelp}`);
+    .examples('web greeting "kia ora"')
+    .addHelpText('after', `\n${valueHelp}`);
   takesValueAfter(set, 2).action(run(setParam));
   param
     .command('unset')
     .description('unset an app param: it falls back to its default')
     .argument('<app>')
     .argument('<app_param>')
-    .addHelpText('after', example('seedling-ctl apps param unset web greeting'))
+    .examples('web greeting')
     .action(run(unsetParam));
-}
-
-function collect(value: string, before: readonly string[]): readonly string[] {
-  return [...before, value];
 }
 
 async function createApp(
@@ -182,8 +164,7 @@ async function createApp(
   const warnings = (answer.warnings ?? []).filter(
     (warning) => !doubts.some((doubt) => doubt.endsWith(warning.replace(/^\S+/, ''))),
   );
-  output.result(withWarnings(answer, [...doubts, ...warnings]));
-  if (output.json) return;
+  if (shownAsJson(output, withWarnings(answer, [...doubts, ...warnings]))) return;
   const app = safe(String(wanted.app));
   output.line(`created ${app}, generation ${generation}`);
   showWarnings(output, [...doubts, ...warnings]);
@@ -256,8 +237,7 @@ function paramOf(text: string, secret: boolean) {
 
 async function listApps({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/apps/list');
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const rows = answer.map((app) => [
     app.app,
     app.state,
@@ -265,7 +245,7 @@ async function listApps({ request, output }: CommandContext): Promise<void> {
     `${app.params_count} (${app.bound_count} following)`,
     app.last_error ?? (app.health === 'unhealthy' ? app.health : ''),
   ]);
-  output.line(table(output.style, ['APP', 'STATE', 'GENERATION', 'PARAMS', 'REMARK'], rows));
+  showTable(output, ['APP', 'STATE', 'GENERATION', 'PARAMS', 'REMARK'], rows);
 }
 
 const healthWords: { readonly [health: string]: string } = {
@@ -274,30 +254,27 @@ const healthWords: { readonly [health: string]: string } = {
 
 async function showApp({ request, output }: CommandContext, name: string): Promise<void> {
   const app = await askApp(request, name);
-  output.result(app);
-  if (output.json) return;
-  output.line(
-    fields([
-      ['app', app.app],
-      ['state', app.last_error === null ? app.state : `${app.state}: ${app.last_error}`],
-      ...(app.signed === undefined
-        ? []
-        : ([
-            ['digest', app.signed.digest],
-            ['signer', app.signed.signer],
-          ] as const)),
-      ...(app.health === undefined
-        ? []
-        : [['health', healthWords[app.health] ?? fleetStateWord(app.health)] as const]),
-      ['generation', app.generation],
-      ['created', app.created_at],
-      ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),
-      ...(app.since === undefined ? [] : [['state since', app.since] as const]),
-      ...(app.health_since === undefined ? [] : [['health since', app.health_since] as const]),
-      ...(app.window_opens_at === undefined ? [] : [['window opens', app.window_opens_at] as const]),
-      ...(app.fetch_progress === undefined ? [] : [['fetching', fetchText(app.fetch_progress)] as const]),
-    ]),
-  );
+  if (shownAsJson(output, app)) return;
+  showFields(output, [
+    ['app', app.app],
+    ['state', app.last_error === null ? app.state : `${app.state}: ${app.last_error}`],
+    ...(app.signed === undefined
+      ? []
+      : ([
+          ['digest', app.signed.digest],
+          ['signer', app.signed.signer],
+        ] as const)),
+    ...(app.health === undefined
+      ? []
+      : [['health', healthWords[app.health] ?? fleetStateWord(app.health)] as const]),
+    ['generation', app.generation],
+    ['created', app.created_at],
+    ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),
+    ...(app.since === undefined ? [] : [['state since', app.since] as const]),
+    ...(app.health_since === undefined ? [] : [['health since', app.health_since] as const]),
+    ...(app.window_opens_at === undefined ? [] : [['window opens', app.window_opens_at] as const]),
+    ...(app.fetch_progress === undefined ? [] : [['fetching', fetchText(app.fetch_progress)] as const]),
+  ]);
   if (app.params.length > 0) {
     output.line();
     // i[impl app.runs-with]
@@ -309,9 +286,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
       ...(differs ? [runningValue(param)] : []),
       remark(param),
     ]);
-    output.line(
-      table(output.style, ['PARAM', 'KIND', 'VALUE', ...(differs ? ['RUNS WITH'] : []), 'REMARK'], rows),
-    );
+    showTable(output, ['PARAM', 'KIND', 'VALUE', ...(differs ? ['RUNS WITH'] : []), 'REMARK'], rows);
   }
   if (app.operations.length === 0) return;
   output.line();
@@ -324,7 +299,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
     operation.changes.map((change) => change.name).join(' '),
     operation.detail ?? '',
   ]);
-  output.line(table(output.style, ['STARTED', 'OPERATION', 'ENDED', 'PARAMS', 'REMARK'], rows));
+  showTable(output, ['STARTED', 'OPERATION', 'ENDED', 'PARAMS', 'REMARK'], rows);
   const withDetails = app.operations.filter(
     (run) => typeof run.output === 'string' || run.checks !== undefined,
   );

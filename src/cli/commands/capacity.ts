@@ -1,5 +1,6 @@
 /** `capacity`: what takes the room in a version, and the limit on its size. */
-import { type Command, InvalidArgumentError } from 'commander';
+
+import { InvalidArgumentError } from 'commander';
 import {
   capacityBytesMax,
   formatCapacity,
@@ -8,19 +9,20 @@ import {
   type RoomPart,
 } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
-import { type Run, withExamples } from '../help.ts';
-import { count, safe, table } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { count, safe, showTable } from '../output.ts';
+import type { WaitOptions } from '../rollout-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
-import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
+import { addWaitOptions, finishPublish } from './rollout.ts';
 
 const range = `from ${formatCapacity(payloadBytesLeaderMax)} to ${formatCapacity(capacityBytesMax)}`;
 
-export function addCapacityCommand(parent: Command, run: Run): void {
+export function addCapacityCommand(parent: CtlCommand, run: Run): void {
   const command = parent
     .command('capacity')
     .description('show what takes the room in the grove, or change the limit')
-    .option('--max <size>', `set the limit, ${range} (leader only)`, parseCapacity);
-  withExamples(command, '', '--max 4MiB');
+    .option('--max <size>', `set the limit, ${range} (leader only)`, parseCapacity)
+    .examples('', '--max 4MiB');
   addChangeOptions(addWaitOptions(command)).action(run(capacity));
 }
 
@@ -52,7 +54,7 @@ async function showRoom({ request, output }: CommandContext): Promise<void> {
       `${Math.round((100 * bytes) / room.bytes_used)}%`,
     ]);
     output.line();
-    output.line(table(output.style, [title, 'BYTES', 'SHARE'], rows));
+    showTable(output, [title, 'BYTES', 'SHARE'], rows);
   };
   showParts('PART', room.parts);
   if (room.largest_params.length > 0) showParts('PARAM', room.largest_params);

@@ -2,20 +2,20 @@
 
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type Command, Option } from 'commander';
 import type { MethodName } from '../../daemon/methods/index.ts';
+import { Option } from 'commander';
 import { expandHome } from '../../files/index.ts';
 import { bundleEventsMax, bundleName, type EventLine, packBundle } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
-import { example, type Run } from '../help.ts';
+import type { CtlCommand, Run } from '../help.ts';
 import { count, safe } from '../output.ts';
 import { wholeNumber } from './grove.ts';
 
 const secondsDefault = 2;
 
-export function addDebugCommands(program: Command, run: Run): void {
+export function addDebugCommands(program: CtlCommand, run: Run): void {
   const debug = program.command('debug').description('collect data for a bug report');
   debug
     .command('bundle')
@@ -26,10 +26,7 @@ export function addDebugCommands(program: Command, run: Run): void {
         .argParser(wholeNumber)
         .default(secondsDefault),
     )
-    .addHelpText(
-      'after',
-      example('seedling-ctl debug bundle', 'seedling-ctl debug bundle report.tar.gz --seconds 10'),
-    )
+    .examples('', 'report.tar.gz --seconds 10')
     .action(run(bundle));
 }
 

@@ -1,10 +1,8 @@
 /** `apps apply` and `apps diff`, and the commands for an app whose files differ from its definition. */
 
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
-import type { Command } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
 import type { AppApplied, AppPreviewed } from '../../deploy/apps/methods/results.ts';
+import { statSync } from 'node:fs';
 import { durationText, holdMsMax, parseDuration, shownStep } from '../../deploy/apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import { ctlStep } from '../../protocol/index.ts';
@@ -12,48 +10,53 @@ import type { Json } from '../../protocol/types.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import { type AcceptOptions, acceptOption } from '../accept-options.ts';
 import { type CommandContext, ifAnswered } from '../context.ts';
-import { CtlError, exitCodes, usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
-import { type Output, safe, showNotes, showWarnings, table, withWarnings } from '../output.ts';
-import { inputName } from '../read-input.ts';
+import { CtlError, isRefusal, usageError } from '../exit.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import {
+  type Output,
+  safe,
+  showNotes,
+  shownAsJson,
+  showTable,
+  showWarnings,
+  withWarnings,
+} from '../output.ts';
+import { definitionFiles, inputName } from '../read-input.ts';
 import { addResumeCommand } from './site.ts';
 import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
-export function addDeclaredAppCommands(apps: Command, run: Run): void {
+export function addDeclaredAppCommands(apps: CtlCommand, run: Run): void {
   apps
     .command('apply')
     .description('create an app from a file, or change it in place: values, secrets and mappings stay')
     .argument('<file>', 'YAML or JSON, or a directory of such files; - reads standard input')
     .option('--dry-run', 'show what would change and what would run, and change nothing')
     .addOption(acceptOption())
-    .addHelpText(
-      'after',
-      example('seedling-ctl apps apply nginx.yaml', 'seedling-ctl apps apply /etc/seedling/apps --dry-run'),
-    )
+    .examples('nginx.yaml', '/etc/seedling/apps --dry-run')
     .action(run(applyApps));
   apps
     .command('diff')
     .description('how the files of an app differ from their expected content (drift); secrets are not shown')
     .argument('<app>')
-    .addHelpText('after', example('seedling-ctl apps diff web'))
+    .examples('web')
     .action(run(diffApp));
   apps
     .command('run')
     .description('write the files of an app and run its on_change, signal or restart now')
     .argument('<app>')
-    .addHelpText('after', example('seedling-ctl apps run web'))
+    .examples('web')
     .action(run((context: CommandContext, name: string) => ask(context, 'run', name)));
   apps
     .command('retry')
     .description('retry a change that failed or was undone, at once')
     .argument('<app>')
-    .addHelpText('after', example('seedling-ctl apps retry web'))
+    .examples('web')
     .action(run((context: CommandContext, name: string) => ask(context, 'retry', name)));
   apps
     .command('cancel')
     .description('stop the running change of an app, until a newer value comes or you run apps retry')
     .argument('<app>')
-    .addHelpText('after', example('seedling-ctl apps cancel web'))
+    .examples('web')
     .action(run(cancelApp));
   apps
     .command('hold')
@@ -61,24 +64,21 @@ export function addDeclaredAppCommands(apps: Command, run: Run): void {
     .argument('<app>')
     .option('--last-good', 'first undo a change that is on probation or has failed')
     .option('--for <time>', 'end the hold after this time, such as 30m or 6h')
-    .addHelpText(
-      'after',
-      example('seedling-ctl apps hold web', 'seedling-ctl apps hold web --last-good --for 6h'),
-    )
+    .examples('web', 'web --last-good --for 6h')
     .action(run(holdApp));
   addResumeCommand(apps, run);
   apps
     .command('logs')
     .description("the output of an app's commands, the newest last")
     .argument('<app>')
-    .addHelpText('after', example('seedling-ctl apps logs web'))
+    .examples('web')
     .action(run(logs));
   apps
     .command('overwritten')
     .description('copies of files that were edited by hand before the node repaired them')
     .argument('<app>')
     .argument('[copy]', 'print this copy')
-    .addHelpText('after', example('seedling-ctl apps overwritten web'))
+    .examples('web')
     .action(run(overwritten));
 }
 
@@ -129,7 +129,7 @@ async function applyApps(
         warnings.map((warning) => `${source.path}: ${warning}`),
       );
     } catch (error) {
-      if (!isDirectory || !(error instanceof CtlError) || error.exitCode !== exitCodes.refused) throw error;
+      if (!isDirectory || !isRefusal(error)) throw error;
       refusals.push(new CtlError(error.exitCode, error.code, `${source.path}: ${error.message}`));
     }
   }
@@ -137,11 +137,6 @@ async function applyApps(
   const [first] = refusals;
   if (first !== undefined)
     throw new CtlError(first.exitCode, first.code, refusals.map(({ message }) => message).join('\n'));
-}
-
-function definitionFiles(directory: string): readonly string[] {
-  const names = readdirSync(directory).filter((name) => /^[^.].*\.(ya?ml|json)$/i.test(name));
-  return names.sort().map((name) => join(directory, name));
 }
 
 async function mistakesOf({ path, text }: Source): Promise<readonly string[]> {
@@ -208,8 +203,7 @@ function showRuns(output: Output, runs: readonly string[]): void {
 async function diffApp(context: CommandContext, name: string): Promise<void> {
   const { output } = context;
   const answer = await diffOf(context, name);
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const { files, unit = null, runs } = answer;
   if (files.every(({ state }) => state === 'same') && runs.length === 0)
     return output.line(`${safe(name)} is as it is declared`);
@@ -220,8 +214,7 @@ async function diffApp(context: CommandContext, name: string): Promise<void> {
 
 async function ask({ request, output }: CommandContext, what: 'run' | 'retry', name: string): Promise<void> {
   const answer = await request(`/apps/${what}`, { app: name });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const { schedule } = answer;
   if (schedule === 'accepted') output.line(`${safe(name)} runs: seedling-ctl apps logs ${safe(name)}`);
   else if (what === 'run') output.line(`${safe(name)} has nothing to run`);
@@ -244,8 +237,7 @@ async function holdApp(
       `--for ${safe(time)}: give a time with its unit, such as 30m or 6h, of at most ${durationText(holdMsMax)}`,
     );
   const answer = await request('/apps/hold', { app: name, last_good: lastGood, for_ms: forMs });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const app = safe(name);
   if (answer.schedule === 'accepted') output.line(`${app} goes back to its last good values`);
   else if (lastGood) output.line(`${app} has no last good values, and stays as it is`);
@@ -256,20 +248,17 @@ async function holdApp(
 async function logs({ request, output }: CommandContext, name: string): Promise<void> {
   const { operations } = await request('/apps/show', { app: name }).catch(async (error: unknown) => {
     if (!(error instanceof CtlError) || error.code !== 'not_found') throw error;
-    const message = [error.message, ...(await fleetLogAdvice(request, name, 0))].join('; ');
-    throw new CtlError(error.exitCode, error.code, message, { details: error.details });
+    throw error.reworded([error.message, ...(await fleetLogAdvice(request, name, 0))].join('; '));
   });
   output.result(
-    operations.map(({ started_at, kind, state, detail, output: printed = null, checks }) => {
-      return {
-        started_at,
-        kind,
-        state,
-        detail,
-        output: printed,
-        ...(checks === undefined ? {} : { checks }),
-      };
-    }),
+    operations.map(({ started_at, kind, state, detail, output: printed = null, checks }) => ({
+      started_at,
+      kind,
+      state,
+      detail,
+      output: printed,
+      ...(checks && { checks }),
+    })),
   );
   if (output.json) return;
   if (operations.length === 0) output.line(`nothing was run for ${safe(name)} yet`);
@@ -335,15 +324,13 @@ async function overwritten(
 ): Promise<void> {
   if (name !== undefined) {
     const answer = await request('/apps/overwritten/text', { app, name });
-    output.result(answer);
-    if (output.json) return;
+    if (shownAsJson(output, answer)) return;
     for (const line of answer.text.replace(/\n$/, '').split('\n')) io.stdout.write(`${safe(line, 4_096)}\n`);
     return;
   }
   const copies = await request('/apps/overwritten', { app });
-  output.result(copies);
-  if (output.json) return;
+  if (shownAsJson(output, copies)) return;
   if (copies.length === 0) return output.line(`nothing of ${safe(app)} was overwritten`);
   const rows = copies.map((copy) => [copy.at, copy.target ?? '-', String(copy.bytes), copy.name]);
-  output.line(table(output.style, ['OVERWRITTEN', 'FILE', 'BYTES', 'COPY'], rows));
+  showTable(output, ['OVERWRITTEN', 'FILE', 'BYTES', 'COPY'], rows);
 }

@@ -1,12 +1,11 @@
 /** `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of a group. */
-import type { Command } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { OperatorError } from '../../operator/index.ts';
 import { errorExcerpt, failedRunTitle, isError, withoutRepeats } from '../../protocol/index.ts';
 import { type Named, naturalOrder } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes } from '../exit.ts';
-import { type Run, withExamples } from '../help.ts';
+import { CtlError, exitCodes, isRefusal, refusal } from '../exit.ts';
+import type { CtlCommand, Run } from '../help.ts';
 import { labelList, safe, showNotes, terminalText } from '../output.ts';
 
 type Diagnosed = AnswerOf<'/grove/diagnose' | '/grove/diagnose/node'>;
@@ -17,13 +16,13 @@ const messageCharactersMax = 1_000;
 const excerptBytesMax = 640;
 const excerptLinesMax = 8;
 
-export function addDiagnoseCommand(parent: Command, run: Run): void {
+export function addDiagnoseCommand(parent: CtlCommand, run: Run): void {
   const diagnosing = parent
     .command('diagnose')
     .description("print a member's state, or the output of an app's diagnose command (leader only)")
     .argument('[app]', 'the app; without it, what the node knows of itself')
-    .requiredOption('--on <member|group>', 'the member or group that is asked');
-  withExamples(diagnosing, 'shop --on clinic-7', '--on clinic-7', '--on north');
+    .requiredOption('--on <member|group>', 'the member or group that is asked')
+    .examples('shop --on clinic-7', '--on clinic-7', '--on north');
   diagnosing.action(run(diagnose));
 }
 
@@ -43,7 +42,7 @@ async function diagnose(
   }
   context.output.result(answer);
   const failure = show(context, answer);
-  if (failure !== null) throw new CtlError(exitCodes.refused, 'requirements_invalid', failure);
+  if (failure !== null) throw refusal(failure);
 }
 
 // i[impl ctl.diagnose-group]
@@ -81,8 +80,7 @@ async function diagnoseGroup(
     }
   }
   output.result({ group: group.name, members });
-  if (failed.length > 0)
-    throw new CtlError(exitCodes.refused, 'requirements_invalid', `no diagnosis from ${labelList(failed)}`);
+  if (failed.length > 0) throw refusal(`no diagnosis from ${labelList(failed)}`);
   if (members.every((member) => 'error' in member)) {
     const message = `${group.name} has no member${app === undefined ? '' : ` with the app ${app}`}`;
     throw new CtlError(exitCodes.refused, 'not_found', message);
@@ -125,7 +123,7 @@ async function ask(
       ? request('/grove/diagnose/node', { on })
       : request('/grove/diagnose', { app, on }));
   } catch (error) {
-    if (error instanceof CtlError && error.exitCode === exitCodes.refused) return error;
+    if (isRefusal(error)) return error;
     throw error;
   }
 }

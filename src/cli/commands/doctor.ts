@@ -1,6 +1,5 @@
 /** `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes nothing. */
 
-import type { Command } from 'commander';
 import { isService, OperatorError } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { databaseFindings } from '../doctor/database-findings.ts';
@@ -11,19 +10,17 @@ import { nameFindings } from '../doctor/name-findings.ts';
 import { nodeFindings } from '../doctor/node-findings.ts';
 import { pathFindings } from '../doctor/path-findings.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
+import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
-import { count, type Output, safe } from '../output.ts';
+import { count, type Output, safeSentence } from '../output.ts';
 import { askRollout } from '../rollout-watch.ts';
 import { serviceFindings, withServiceCommand } from '../service.ts';
 
-const messageCharactersMax = 2_000;
-
-export function addDoctorCommand(program: Command, run: Run): void {
+export function addDoctorCommand(program: CtlCommand, run: Run): void {
   program
     .command('doctor')
     .description('check the node, its disk, files, clock and network, and say what to do')
-    .addHelpText('after', example('seedling-ctl doctor', 'seedling-ctl --json doctor'))
+    .examples('', 'seedling-ctl --json doctor')
     .action(run(doctor));
 }
 
@@ -69,8 +66,8 @@ async function askNode(context: CommandContext): Promise<readonly Finding[]> {
 function show(output: Output, { check, state, message, next }: Finding): void {
   const { style } = output;
   const mark = { good: style.good('✓'), advice: style.strong('•'), bad: style.bad('✗') }[state];
-  output.line(`${mark} ${check.padEnd(nameWidth)} ${safe(message, messageCharactersMax)}`);
-  if (next !== null) output.line(`  ${' '.repeat(nameWidth)} next: ${safe(next, messageCharactersMax)}`);
+  output.line(`${mark} ${check.padEnd(nameWidth)} ${safeSentence(message)}`);
+  if (next !== null) output.line(`  ${' '.repeat(nameWidth)} next: ${safeSentence(next)}`);
 }
 
 /** The longest name of a check. */

@@ -1,13 +1,12 @@
 /** `grove export`: the params and groups of a version, as the file that `grove apply` reads. */
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 import { exportSettings } from '../../settings/index.ts';
-import { readVersion } from '../apply/read-version.ts';
 import type { CommandContext } from '../context.ts';
-import { example, type Run } from '../help.ts';
+import type { CtlCommand, Run } from '../help.ts';
 import { terminalText } from '../output.ts';
-import { type VersionName, versionName } from '../version-name.ts';
+import { readVersion, type VersionName, versionName } from '../version-name.ts';
 
-export function addExportCommand(grove: Command, run: Run): void {
+export function addExportCommand(grove: CtlCommand, run: Run): void {
   grove
     .command('export')
     .description('print the groups and values, without secrets, as a params file for `apply`')
@@ -17,7 +16,7 @@ export function addExportCommand(grove: Command, run: Run): void {
         'the values at this version, or at the hash of a set-aside one (default: now)',
       ).argParser(versionName),
     )
-    .addHelpText('after', example('seedling-ctl export > settings.yaml'))
+    .examples('> settings.yaml')
     .action(run(exportFile));
 }
 

@@ -1,36 +1,33 @@
 /** `grove group …`: named sets of members, which can have their own values. */
 
-import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { finishChange } from '../finish-change.ts';
-import { example, type Run } from '../help.ts';
-import { count, labelList, safe } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { count, labelList, labelsOf, safe, shownAsJson } from '../output.ts';
+import type { WaitOptions } from '../rollout-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
-import { addWaitOptions, type WaitOptions } from './rollout.ts';
+import { addWaitOptions } from './rollout.ts';
 
-export function addGroupCommands(grove: Command, run: Run): void {
+export function addGroupCommands(grove: CtlCommand, run: Run): void {
   const group = grove.command('group').description('groups of members, which can have their own values');
   group
     .command('list')
     .description('every group, with its members and the params that it sets')
-    .addHelpText('after', example('seedling-ctl group list'))
+    .examples('')
     .action(run(list));
   const add = group
     .command('add')
     .description('put members into a group, which is made if it is new (leader only)')
     .argument('<group>', 'the name of the group; it must differ from every label')
     .argument('[member...]', memberHelp)
-    .addHelpText('after', example('seedling-ctl group add north clinic-1 clinic-2'));
+    .examples('north clinic-1 clinic-2');
   addGroupOptions(add).action(run(addMembers));
   const remove = group
     .command('remove')
     .description('take members out of a group, or remove the whole group (leader only)')
     .argument('<group>', 'the name of the group')
     .argument('[member...]', `${memberHelp} (default: the group itself)`)
-    .addHelpText(
-      'after',
-      example('seedling-ctl group remove north clinic-2', 'seedling-ctl group remove north'),
-    );
+    .examples('north clinic-2', 'north');
   addGroupOptions(remove).action(run(removeMembers));
   const move = group
     .command('move')
@@ -38,18 +35,18 @@ export function addGroupCommands(grove: Command, run: Run): void {
     .argument('<from>', 'the group that they leave')
     .argument('<to>', 'the group that they join')
     .argument('<member...>', memberHelp)
-    .addHelpText('after', example('seedling-ctl group move north south clinic-2'));
+    .examples('north south clinic-2');
   addGroupOptions(move).action(run(moveMembers));
   const rename = group
     .command('rename')
     .description('give a group another name, with its values and tokens, in one version (leader only)')
     .argument('<group>', 'the name of the group')
     .argument('<name>', 'the new name')
-    .addHelpText('after', example('seedling-ctl group rename north northland'));
+    .examples('north northland');
   addGroupOptions(rename).action(run(renameGroup));
 }
 
-function addGroupOptions(command: Command): Command {
+function addGroupOptions(command: CtlCommand): CtlCommand {
   return addChangeOptions(
     addWaitOptions(command.option('--dry-run', 'show what would change and publish nothing')),
   );
@@ -58,14 +55,10 @@ function addGroupOptions(command: Command): Command {
 // i[impl ctl.groups]
 async function list({ request, output }: CommandContext): Promise<void> {
   const groups = await request('/grove/groups');
-  output.result(groups);
-  if (output.json) return;
+  if (shownAsJson(output, groups)) return;
   if (groups.length === 0) output.line('no groups: `seedling-ctl group add GROUP MEMBER…` makes one');
   for (const { name, members, params } of groups) {
-    const labels = labelList(
-      members.map(({ label }) => label),
-      members.length,
-    );
+    const labels = labelList(labelsOf(members), members.length);
     output.line(
       `${output.style.strong(safe(name))}  ${count(members.length, 'member')}${labels === '' ? '' : `: ${labels}`}`,
     );
@@ -107,11 +100,8 @@ async function moveMembers(
   members: string[],
   options: GroupOptions,
 ): Promise<void> {
-  await finishChange(
-    context,
-    await context.request('/grove/groups/move', { from, to, members, ...groupParams(options) }),
-    options,
-  );
+  const answer = await context.request('/grove/groups/move', { from, to, members, ...groupParams(options) });
+  await finishChange(context, answer, options);
 }
 
 async function renameGroup(
@@ -120,9 +110,6 @@ async function renameGroup(
   name: string,
   options: GroupOptions,
 ): Promise<void> {
-  await finishChange(
-    context,
-    await context.request('/grove/groups/rename', { group, name, ...groupParams(options) }),
-    options,
-  );
+  const answer = await context.request('/grove/groups/rename', { group, name, ...groupParams(options) });
+  await finishChange(context, answer, options);
 }

@@ -1,8 +1,6 @@
 /** How a grove's state reads. Shared by `status` and `grove status`. */
 import type { GroveStatusAnswer } from '../answer-types.ts';
-import { count, groupedMin, type Output, safe } from '../output.ts';
-
-type Field = readonly [name: string, value: string | number];
+import { count, type Field, groupedMin, type Output, safeSentence } from '../output.ts';
 
 export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
   if (!status.is_member) {
@@ -41,11 +39,11 @@ export function showProblems(output: Output, status: GroveStatusAnswer): void {
     const alike = withSameFix(problem, problems);
     const isGrouped = alike.length >= groupedMin;
     if (isGrouped && problem !== alike[0]) continue;
-    output.note(`${output.style.bad('problem:')} ${safe(problem.message, 2_000)}`);
+    output.note(`${output.style.bad('problem:')} ${safeSentence(problem.message)}`);
     if (isGrouped) output.note(`  and ${alike.length - 1} more with the same fix: --json lists them`);
   }
   if (status.is_member)
-    for (const { message } of status.advice) output.note(`advice: ${safe(message, 2_000)}`);
+    for (const { message } of status.advice) output.note(`advice: ${safeSentence(message)}`);
 }
 
 type Problem = GroveStatusAnswer['problems'][number];

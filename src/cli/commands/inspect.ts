@@ -1,19 +1,18 @@
 /** `inspect`: where the page of a node on this machine is, token included. */
-import type { Command } from 'commander';
 import { readInspectorUrl } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
+import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
 import { safe } from '../output.ts';
 
-export function addInspectCommand(program: Command, run: Run): void {
+export function addInspectCommand(program: CtlCommand, run: Run): void {
   program
     .command('inspect')
     .description(
       "the address of the node's page, to open in a browser on this machine; it contains the token",
     )
-    .addHelpText('after', example('seedling-ctl inspect', 'xdg-open "$(seedling-ctl inspect)"'))
+    .examples('', 'xdg-open "$(seedling-ctl inspect)"')
     .action(run(inspect));
 }
 

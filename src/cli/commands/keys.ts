@@ -1,22 +1,18 @@
 /** `keys …`: lists, adds, revokes and confirms the keys of operators. */
 
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 import type { Role } from '../../operator/index.ts';
 import { findNamed, roles } from '../../operator/index.ts';
 import { normalisePeerAddress } from '../../protocol/index.ts';
 import { plainLabel } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
-import { labelList, named, safe, short, showNotes, table } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { labelList, named, safe, short, showNotes, shownAsJson, showTable } from '../output.ts';
 
-export function addKeysCommands(program: Command, run: Run): void {
+export function addKeysCommands(program: CtlCommand, run: Run): void {
   const keys = program.command('keys').description('the keys of operators, and their roles');
-  keys
-    .command('list')
-    .description('every authorised key, with its role')
-    .addHelpText('after', example('seedling-ctl keys list'))
-    .action(run(list));
+  keys.command('list').description('every authorised key, with its role').examples('').action(run(list));
   keys
     .command('authorise')
     .description(
@@ -30,14 +26,7 @@ export function addKeysCommands(program: Command, run: Run): void {
         'read may change nothing; publish may change params and trials; admin, the default, may change everything',
       ).choices(roles),
     )
-    .addHelpText(
-      'after',
-      example(
-        'seedling-ctl keys authorise 3fa2…e9 "Ana, laptop"',
-        'seedling-ctl keys authorise 8c01…4d ci --role publish',
-        'seedling-ctl keys authorise ci --role read',
-      ),
-    )
+    .examples('3fa2…e9 "Ana, laptop"', '8c01…4d ci --role publish', 'ci --role read')
     .action(run(authorise));
   keys
     .command('revoke')
@@ -49,19 +38,18 @@ export function addKeysCommands(program: Command, run: Run): void {
       '--cascade',
       'also end those tokens and keys, except your own; works for a key that is revoked already',
     )
-    .addHelpText('after', example('seedling-ctl keys revoke Ana', 'seedling-ctl keys revoke Ana --cascade'))
+    .examples('Ana', 'Ana --cascade')
     .action(run(revoke));
   keys
     .command('confirm')
     .description('after a restore: confirm that every listed key may still operate the node')
-    .addHelpText('after', example('seedling-ctl keys confirm'))
+    .examples('')
     .action(run(confirm));
 }
 
 async function list({ request, output }: CommandContext): Promise<void> {
   const keys = await request('/keys/list');
-  output.result(keys);
-  if (output.json) return;
+  if (shownAsJson(output, keys)) return;
   const ifRoles = (cell: string) => (keys.some(({ role }) => role !== 'admin') ? [cell] : []);
   // i[impl ctl.tables]
   const rows = keys.map(({ fingerprint, label, role, source }) => [
@@ -70,7 +58,7 @@ async function list({ request, output }: CommandContext): Promise<void> {
     source,
     ...ifRoles(role),
   ]);
-  output.line(table(output.style, ['LABEL', 'FINGERPRINT', 'FROM', ...ifRoles('ROLE')], rows));
+  showTable(output, ['LABEL', 'FINGERPRINT', 'FROM', ...ifRoles('ROLE')], rows);
 }
 
 async function authorise(
@@ -117,8 +105,7 @@ async function revoke(
   { cascade }: { readonly cascade?: true },
 ): Promise<void> {
   const answer = await request('/keys/revoke', { fingerprint, cascade });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   output.line(`revoked ${named(fingerprint)}`);
   for (const key of answer.ended?.keys ?? [])
     output.line(`revoked ${safe(key.label)} (${short(key.fingerprint)})`);
@@ -131,8 +118,7 @@ async function revoke(
 
 async function confirm({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/keys/confirm');
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const { confirmed } = answer;
   if (confirmed.length === 0) output.line('no key waits to be confirmed');
   for (const { fingerprint, label } of confirmed)

@@ -1,31 +1,24 @@
 /** `machines`: the statecharts this program runs, without a browser and without a node. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 import { packageRoot } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import { didYouMean } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
-import { table } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { showTable } from '../output.ts';
 
-export function addMachinesCommand(program: Command, run: Run): void {
+export function addMachinesCommand(program: CtlCommand, run: Run): void {
   program
     .command('machines')
     .description('the state machines of a node: a list, or one of them drawn')
     .argument('[name]', 'the state machine to draw, such as peer')
     .addOption(new Option('--mermaid', 'as a Mermaid state diagram').conflicts('svg'))
     .addOption(new Option('--svg', 'as a picture').conflicts('mermaid'))
-    .addHelpText(
-      'after',
-      example(
-        'seedling-ctl machines',
-        'seedling-ctl machines peer --mermaid',
-        'seedling-ctl machines peer --svg > peer.svg',
-        'seedling-ctl machines peer --json',
-      ),
-    )
+    .examples('', 'peer --mermaid', 'peer --svg > peer.svg', 'peer --json')
     .action(run(machines));
 }
 
@@ -62,7 +55,7 @@ async function machines(
   }
   output.result((name === undefined ? chosen : first) as unknown as Json);
   const rows = chosen.map(({ name: id, about }) => [id, about]);
-  output.line(table(output.style, ['name', 'what it is'], rows));
+  showTable(output, ['name', 'what it is'], rows);
 }
 
 /** The build draws every machine from its definition, beside the compiled files. */

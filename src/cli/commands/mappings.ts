@@ -1,30 +1,29 @@
 /** `grove map`, `grove unmap`, `grove mappings`: which params of apps follow the grove. */
-import type { Command } from 'commander';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { example, type Run } from '../help.ts';
-import { safe, table } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { safe, shownAsJson, showTable } from '../output.ts';
 
-export function addMappingCommands(grove: Command, run: Run): void {
+export function addMappingCommands(grove: CtlCommand, run: Run): void {
   grove
     .command('map')
     .description('let an app param on this node follow a param')
     .argument('<app>', 'an app on this node')
     .argument('<app_param>', 'one of its app params')
     .argument('<param>', 'the param to follow')
-    .addHelpText('after', example('seedling-ctl map web greeting greeting'))
+    .examples('web greeting greeting')
     .action(run(map));
   grove
     .command('unmap')
     .description('let an app param stop following its param; it keeps its value')
     .argument('<app>')
     .argument('<app_param>')
-    .addHelpText('after', example('seedling-ctl unmap web greeting'))
+    .examples('web greeting')
     .action(run(unmap));
   grove
     .command('mappings')
     .description('the app params that follow a param, and whether each has the newest value')
-    .addHelpText('after', example('seedling-ctl mappings'))
+    .examples('')
     .action(run(mappings));
 }
 
@@ -35,8 +34,7 @@ async function map(
   groveParam: string,
 ): Promise<void> {
   const answer = await request('/grove/map', { app, app_param: param, grove_param: groveParam });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const { applied, seq = 0, schedule } = answer;
   const runs = schedule === 'accepted' ? '; on_change runs' : '';
   const isAwaited = seq === null;
@@ -52,8 +50,7 @@ async function unmap({ request, output }: CommandContext, app: string, param: st
 
 async function mappings({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/mappings');
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const rows = answer.map((mapping) => [
     mapping.app,
     mapping.app_param,
@@ -62,5 +59,5 @@ async function mappings({ request, output }: CommandContext): Promise<void> {
     mapping.applied_seq === null ? '-' : String(mapping.applied_seq),
     mapping.last_error ?? '',
   ]);
-  output.line(table(output.style, ['APP', 'PARAM', 'FOLLOWS', 'STATE', 'VERSION', 'REMARK'], rows));
+  showTable(output, ['APP', 'PARAM', 'FOLLOWS', 'STATE', 'VERSION', 'REMARK'], rows);
 }

@@ -1,21 +1,21 @@
 /** `page`: serves the page of any node that the user's key may operate, on this machine. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Command, InvalidArgumentError } from 'commander';
+import { InvalidArgumentError } from 'commander';
 import { packageVersion } from '../../operator/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import { type CommandContext, endingWithReader } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
+import type { CtlCommand, Run } from '../help.ts';
 import { safe } from '../output.ts';
 import { PageConnection } from '../page-connection.ts';
 import { collectBundle } from './debug.ts';
 
-export function addPageCommand(program: Command, run: Run): void {
+export function addPageCommand(program: CtlCommand, run: Run): void {
   program
     .command('page')
     .description("serve the node's page on this machine, with the rights of your key, until Ctrl-C")
     .option('--port <port>', 'listen on this port of 127.0.0.1 (default: any free one)', portNumber)
-    .addHelpText('after', example('seedling-ctl page', 'seedling-ctl --host 192.0.2.7:7891 page'))
+    .examples('', 'seedling-ctl --host 192.0.2.7:7891 page')
     .action(run((context: CommandContext, options: PageOptions) => page(endingWithReader(context), options)));
 }
 

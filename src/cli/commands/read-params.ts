@@ -1,15 +1,15 @@
 /** `params` and `get`, and the lookups of values that other commands share. */
 
 import { findNamed } from '../../operator/index.ts';
-import { isSealed, listedValue, payloadView, valuesOf } from '../../protocol/index.ts';
+import { isSealed, listedValue, valuesOf } from '../../protocol/index.ts';
 import type { Json, Payload } from '../../protocol/types.ts';
 import { plainLabel } from '../../text/index.ts';
 import type { SourceAnswer, ValueAnswer } from '../answer-types.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes } from '../exit.ts';
-import { count, labelList, table, terminalText } from '../output.ts';
-import { type VersionName, versionParams } from '../version-name.ts';
+import { CtlError, exitCodes, refusal } from '../exit.ts';
+import { count, labelList, shownAsJson, showTable, terminalText } from '../output.ts';
+import { readVersion, type VersionName } from '../version-name.ts';
 
 export interface LevelOption {
   readonly on?: string;
@@ -23,8 +23,7 @@ export async function listParams(
   const { request, output } = context;
   if (all === true) return listValues(context);
   const known = await request('/grove/params', { on });
-  output.result(known);
-  if (output.json) return;
+  if (shownAsJson(output, known)) return;
   const others = on === undefined ? ((await allValues(request)) ?? known).length - known.length : 0;
   // i[impl ctl.followers]
   const ifCounted = (cell: string) => (known.some(({ followers }) => followers !== undefined) ? [cell] : []);
@@ -41,13 +40,7 @@ export async function listParams(
       valueCell(param),
     ];
   });
-  output.line(
-    table(
-      output.style,
-      ['NAME', 'KIND', 'SINCE', ...ifCounted('FOLLOWERS'), ...ifLevels('FROM'), 'VALUE'],
-      rows,
-    ),
-  );
+  showTable(output, ['NAME', 'KIND', 'SINCE', ...ifCounted('FOLLOWERS'), ...ifLevels('FROM'), 'VALUE'], rows);
   if (others > 0)
     output.note(
       `the grove has ${count(others, 'more value')} that this node does not get: see seedling-ctl params --all`,
@@ -56,8 +49,7 @@ export async function listParams(
 
 async function listValues({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/values');
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const rows = answer.map((value) => [
     value.name,
     value.kind,
@@ -65,7 +57,7 @@ async function listValues({ request, output }: CommandContext): Promise<void> {
     String(value.members_count ?? '-'),
     value.unset === true ? '(unset)' : valueCell(value),
   ]);
-  output.line(table(output.style, ['NAME', 'KIND', 'FROM', 'MEMBERS', 'VALUE'], rows));
+  showTable(output, ['NAME', 'KIND', 'FROM', 'MEMBERS', 'VALUE'], rows);
 }
 
 /** The values of all levels. Null for a name that the node refuses, and outside a grove. */
@@ -91,7 +83,7 @@ export async function someValues(
   return [...own, ...((await allValues(request, name)) ?? [])];
 }
 
-async function unlessRefused<Answer>(asked: Promise<Answer>): Promise<Answer | null> {
+export async function unlessRefused<Answer>(asked: Promise<Answer>): Promise<Answer | null> {
   try {
     return await asked;
   } catch (error) {
@@ -136,10 +128,9 @@ export async function getParam(
   const { readers, ...shown } = param;
   if (readers !== undefined) {
     const message = `${name} is a secret: its value goes to apps that follow it, and is not shown`;
-    throw new CtlError(exitCodes.refused, 'requirements_invalid', message, { details: { name } });
+    throw refusal(message, { details: { name } });
   }
-  output.result(shown as Json);
-  if (output.json) return;
+  if (shownAsJson(output, shown as Json)) return;
   const { kind, value } = param;
   // Of a value of one line the line end is no part; a multiline value has to come back byte for byte from a file.
   const end = value.endsWith('\n') || (kind === 'multiline' && io.stdout.isTTY !== true) ? '' : '\n';
@@ -155,8 +146,7 @@ async function valuesAt(
   on: string | undefined,
 ): Promise<readonly ValueAnswer[]> {
   if (seq === undefined) return request('/grove/params', { on });
-  const stored = await request('/grove/payload', versionParams(seq));
-  const payload = payloadView(stored.payload as { readonly [field: string]: Json });
+  const payload = await readVersion(request, seq);
   const status = on === undefined ? await request('/grove/status') : null;
   const own = status?.is_member ? status.own_fp : '';
   // g[impl levels.removal]

@@ -2,14 +2,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import type { Command } from 'commander';
 import { createFileDurably, expandHome, writeReason } from '../../files/index.ts';
-import { refusalOf } from '../../protocol/index.ts';
+import { fewOf, refusalOf } from '../../protocol/index.ts';
 import type { Recovery } from '../../protocol/types.ts';
 import { findByName } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes, refusedError, usageError } from '../exit.ts';
-import { example, type Run } from '../help.ts';
+import { isRefusal, refusedError, usageError } from '../exit.ts';
+import type { CtlCommand, Run } from '../help.ts';
 import { safe, short } from '../output.ts';
 import { readInput } from '../read-input.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
@@ -18,7 +17,7 @@ export interface RecoveryOption {
   readonly recoveryKey?: string;
 }
 
-export function addRecoveryKeyCommands(grove: Command, run: Run): void {
+export function addRecoveryKeyCommands(grove: CtlCommand, run: Run): void {
   const recovery = grove
     .command('recovery-key')
     .description('a key with which any member can become the leader, also without a standby');
@@ -28,13 +27,13 @@ export function addRecoveryKeyCommands(grove: Command, run: Run): void {
       'make the recovery key, once for each grove (leader only), or move out the one that this node made',
     )
     .argument('<file>', 'where to write it; take it off the machine afterwards')
-    .addHelpText('after', example('seedling-ctl recovery-key create /media/stick/grove.key'));
+    .examples('/media/stick/grove.key');
   addChangeOptions(create).action(run(createRecoveryKey));
   recovery
     .command('confirm')
     .description("check that a file has the grove's recovery key, and tell this node that the key is safe")
     .argument('<file>', 'the key; it is not sent to the node')
-    .addHelpText('after', example('seedling-ctl recovery-key confirm /media/stick/grove.key'))
+    .examples('/media/stick/grove.key')
     .action(run(confirmRecoveryKey));
 }
 
@@ -89,7 +88,8 @@ async function createRecoveryKey(
   const { request, output, io } = context;
   const path = expandHome(file, io.env);
   const { recoveryFileText, signerOfSeed } = await import('../../protocol/index.ts');
-  const kept = await keptSeed(context);
+  // The key that the node made for a standby or a hand-over.
+  const { seed: kept } = await request('/grove/recovery-key/read');
   const seed = kept ?? randomBytes(32).toString('hex');
   // Writes the key file before the grove names the key. A named key without a file would be useless and can never be
   // replaced.
@@ -106,8 +106,7 @@ async function createRecoveryKey(
     output.result(answer);
   } catch (error) {
     // A node that fails while it deletes its copy may have none left.
-    if (kept === null && error instanceof CtlError && error.exitCode === exitCodes.refused)
-      rmSync(path, { force: true });
+    if (kept === null && isRefusal(error)) rmSync(path, { force: true });
     throw error;
   }
   if (output.json) return;
@@ -119,21 +118,13 @@ async function createRecoveryKey(
   await tellUnheard(context, 'the key protects them once they have this version');
 }
 
-/** The key that the node made for a standby or a hand-over. */
-async function keptSeed({ request }: CommandContext): Promise<string | null> {
-  return (await request('/grove/recovery-key/read')).seed;
-}
-
 /** Warns about members without a link to this node, and adds `what` they may have done meanwhile. */
 export async function tellUnheard({ request, output }: CommandContext, what: string): Promise<void> {
   const peers = await request('/grove/peers');
   const unheard = peers.filter(({ connected }) => !connected);
   if (unheard.length === 0) return;
-  const names = unheard
-    .slice(0, unheardNamedMax)
-    .map(({ label, fingerprint }) => safe(label ?? short(fingerprint)));
-  const more = unheard.length > names.length ? ` and ${unheard.length - names.length} more` : '';
-  output.note(`not linked with this node now: ${names.join(', ')}${more}; ${what}`);
+  const names = unheard.map(({ label, fingerprint }) => safe(label ?? short(fingerprint)));
+  output.note(`not linked with this node now: ${fewOf(names, unheardNamedMax)}; ${what}`);
 }
 
 const unheardNamedMax = 10;

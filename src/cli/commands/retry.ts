@@ -1,18 +1,19 @@
 /** `retry`: the leader asks members to try again what they undid or failed. */
-import type { Command } from 'commander';
-import type { CommandContext } from '../context.ts';
-import { type Run, withExamples } from '../help.ts';
-import { safe } from '../output.ts';
-import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
-import { addWaitOptions, finishPublish, type WaitOptions } from './rollout.ts';
 
-export function addRetryCommand(parent: Command, run: Run): void {
+import type { CommandContext } from '../context.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { safe } from '../output.ts';
+import type { WaitOptions } from '../rollout-watch.ts';
+import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
+import { addWaitOptions, finishPublish } from './rollout.ts';
+
+export function addRetryCommand(parent: CtlCommand, run: Run): void {
   const command = parent
     .command('retry')
     .description('make members retry their failed or undone changes (leader only)')
     .argument('[app]', 'only this app (default: all apps)')
-    .option('--on <member|group>', 'only this member or group (default: all members)');
-  withExamples(command, '--wait', 'shop --on clinic-7 --wait');
+    .option('--on <member|group>', 'only this member or group (default: all members)')
+    .examples('--wait', 'shop --on clinic-7 --wait');
   addChangeOptions(addWaitOptions(command)).action(run(retry));
 }
 

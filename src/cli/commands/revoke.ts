@@ -1,12 +1,11 @@
 /** `grove revoke`: removes members, and says what the removal does not end. */
-import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
-import { example, type Run } from '../help.ts';
-import { count, labelList, named, safe, showNotes } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { count, labelList, labelsOf, named, safe, showNotes, shownAsJson } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { type RecoveryOption, recoveryFor } from './recovery-key.ts';
 
-export function addRevokeCommand(grove: Command, run: Run): void {
+export function addRevokeCommand(grove: CtlCommand, run: Run): void {
   const revoke = grove
     .command('revoke')
     .description(
@@ -19,13 +18,7 @@ export function addRevokeCommand(grove: Command, run: Run): void {
     )
     .option('--keep-token', 'do not withdraw the token that the member joined with')
     .option('--destroyed', 'its machine is destroyed, so that nobody can lead with its key')
-    .addHelpText(
-      'after',
-      example(
-        'seedling-ctl revoke clinic-7 clinic-8',
-        'seedling-ctl revoke head-office --recovery-key /media/stick/grove.key',
-      ),
-    );
+    .examples('clinic-7 clinic-8', 'head-office --recovery-key /media/stick/grove.key');
   addChangeOptions(revoke).action(run(revokeMember));
 }
 
@@ -45,11 +38,10 @@ async function revokeMember(
     destroyed: options.destroyed,
     ...changeParams(options),
   });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const { seq, members_count, recovered, can_still_lead, is_destroyed } = answer;
   const several = others.length === 0 ? undefined : answer.revoked;
-  const who = several === undefined ? named(member) : labelList(several.map(({ label }) => label));
+  const who = several === undefined ? named(member) : labelList(labelsOf(several));
   output.line(`revoked ${who}: ${count(members_count, 'member')} left, version ${seq}`);
   showNotes(output, answer.notes ?? []);
   if (recovered)

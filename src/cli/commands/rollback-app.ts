@@ -1,7 +1,7 @@
 /** `apps rollback`: the leader chooses an earlier release of an app and publishes it, and the command waits for the members. */
 
-import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
+import { InvalidArgumentError, Option } from 'commander';
 import { paramOfApp } from '../../protocol/index.ts';
 import { releaseDigits, releaseName, releaseTitle } from '../../text/index.ts';
 import { levelText } from '../change-lines.ts';
@@ -10,8 +10,8 @@ import { withReleaseOutcome } from '../deploy/release-outcome.ts';
 import { CtlError, usageError } from '../exit.ts';
 import { finishChange } from '../finish-change.ts';
 import { addGoingBackOptions, type GoingBackOptions, goBack } from '../going-back.ts';
-import { type Run, withExamples } from '../help.ts';
-import { type Output, safe, sentenceCharactersMax, showNotes } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { type Output, safeSentence, showNotes } from '../output.ts';
 import { levelOption } from './params.ts';
 
 interface RollbackOptions extends GoingBackOptions {
@@ -20,7 +20,7 @@ interface RollbackOptions extends GoingBackOptions {
   readonly onAll?: true;
 }
 
-export function addRollbackCommand(apps: Command, run: Run): void {
+export function addRollbackCommand(apps: CtlCommand, run: Run): void {
   const command = apps
     .command('rollback')
     .description('go back to the last good release of an app, and wait until it runs (leader only)')
@@ -29,7 +29,7 @@ export function addRollbackCommand(apps: Command, run: Run): void {
     .addOption(levelOption('for this member or group (default: where the app is set)'))
     .addOption(new Option('--on-all', 'for the whole grove').conflicts('on'))
     .option('--dry-run', 'name the release, and publish nothing');
-  withExamples(addGoingBackOptions(command), 'shop', 'shop --to 14 --on sites').action(run(rollBack));
+  addGoingBackOptions(command).examples('shop', 'shop --to 14 --on sites').action(run(rollBack));
 }
 
 // i[impl release.rollback]
@@ -53,7 +53,7 @@ function showChoice(output: Output, app: string, chosen: AnswerOf<'/grove/rollba
   const { release, replaced, place, passed_over = [] } = chosen;
   const from = replaced && replaced.digest !== release.digest ? ` from ${releaseName(replaced)}` : '';
   const heading = `rollback of ${app} for ${levelText(place)}${from} to ${releaseTitle(release)}:`;
-  output.line(safe(heading, sentenceCharactersMax));
+  output.line(safeSentence(heading));
   showNotes(
     output,
     passed_over.map(({ text }) => text),

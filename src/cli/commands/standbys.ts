@@ -1,12 +1,11 @@
 /** `grove standby …` and `hand-over`: the leader says who leads next. */
-import type { Command } from 'commander';
 import type { CommandContext } from '../context.ts';
-import { example, type Run } from '../help.ts';
-import { safe, short, showNotes, table } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { safe, short, showNotes, shownAsJson, showTable } from '../output.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { type RecoveryOption, recoveryFor, tellUnheard } from './recovery-key.ts';
 
-export function addNextLeaderCommands(grove: Command, run: Run): void {
+export function addNextLeaderCommands(grove: CtlCommand, run: Run): void {
   addStandbyCommands(
     grove.command('standby').description('members that may take over when the leader is lost'),
     run,
@@ -19,40 +18,39 @@ export function addNextLeaderCommands(grove: Command, run: Run): void {
       '--recovery-key <file>',
       'also end the right of this node, and of all earlier leaders, to lead again',
     )
-    .addHelpText('after', example('seedling-ctl hand-over clinic-7'));
+    .examples('clinic-7');
   addChangeOptions(handOver).action(run(handOverTo));
 }
 
-function addStandbyCommands(standby: Command, run: Run): void {
+function addStandbyCommands(standby: CtlCommand, run: Run): void {
   const add = standby
     .command('add')
     .description('let a member take over (leader only)')
     .argument('<member>', memberHelp)
-    .addHelpText('after', example('seedling-ctl standby add clinic-7'));
+    .examples('clinic-7');
   addChangeOptions(add).action(run(addStandby));
   const remove = standby
     .command('remove')
     .description('stop a member from taking over (leader only)')
     .argument('<member>', memberHelp)
-    .addHelpText('after', example('seedling-ctl standby remove clinic-7'));
+    .examples('clinic-7');
   addChangeOptions(remove).action(run(removeStandby));
   const none = standby
     .command('none')
     .description('declare that the grove needs no standby (leader only)')
-    .addHelpText('after', example('seedling-ctl standby none'));
+    .examples('');
   addChangeOptions(none).action(run(noStandby));
   standby
     .command('list')
     .description('the standbys, in the order in which they may take over')
-    .addHelpText('after', example('seedling-ctl standby list'))
+    .examples('')
     .action(run(listStandbys));
 }
 
 async function addStandby(context: CommandContext, member: string, options: ChangeOptions): Promise<void> {
   const { request, output } = context;
   const answer = await request('/grove/standby/add', { member, ...changeParams(options) });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   output.line(`${safe(member)} may take over: version ${answer.seq}`);
   output.line('if this machine is lost, run there: seedling-ctl take-over');
   showNotes(output, answer.notes ?? []);
@@ -61,8 +59,7 @@ async function addStandby(context: CommandContext, member: string, options: Chan
 async function removeStandby(context: CommandContext, member: string, options: ChangeOptions): Promise<void> {
   const { request, output } = context;
   const answer = await request('/grove/standby/remove', { member, ...changeParams(options) });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   output.line(`${safe(member)} cannot take over any more: version ${answer.seq}`);
   showNotes(output, answer.notes ?? []);
   await tellUnheard(context, 'if the former standby took over among them meanwhile, its versions are lost');
@@ -77,8 +74,7 @@ async function noStandby({ request, output }: CommandContext, options: ChangeOpt
 
 async function listStandbys({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/standby/list');
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const { standbys, recovery_key } = answer;
   const rows = standbys.map(({ rank, label, fingerprint }) => [
     String(rank),
@@ -86,7 +82,7 @@ async function listStandbys({ request, output }: CommandContext): Promise<void> 
     short(fingerprint),
   ]);
   if (rows.length === 0) output.line('nobody may take over');
-  else output.line(table(output.style, ['ORDER', 'LABEL', 'FINGERPRINT'], rows));
+  else showTable(output, ['ORDER', 'LABEL', 'FINGERPRINT'], rows);
   for (const key of answer.can_still_lead ?? []) {
     const right = key.why === 'former-leader' ? 'as a former leader' : 'with the grant of an earlier leader';
     const state = key.is_member ? '' : key.is_destroyed ? ', destroyed' : ', revoked';
@@ -110,8 +106,7 @@ async function handOverTo(
     ...changeParams(options),
     recovery,
   });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   output.line(`${safe(member)} leads as soon as it has heard of it: version ${answer.seq}`);
   showNotes(output, answer.notes ?? []);
   if (recovery === undefined)

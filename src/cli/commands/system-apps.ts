@@ -19,8 +19,10 @@ import { fileReason, isCode, readBytes, readTextFile, safePath, withSafePath } f
 import { sourceAdvice } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes } from '../exit.ts';
+import { CtlError, refusal } from '../exit.ts';
 import { readInput } from '../read-input.ts';
+import { refusing } from '../signed-files.ts';
+import { unlessRefused } from './read-params.ts';
 
 /** The text of a definition, with full paths of the templates that lie beside it. */
 export async function readDefinition({ io }: CommandContext, file: string): Promise<string> {
@@ -51,7 +53,7 @@ export async function applyDefinition(
     async () => {
       const { installApp } = await import('../../deploy/helper/index.ts');
       const isPrivate = file === '-' || (statSync(file).mode & 0o004) === 0;
-      const installation = asRefusal(() => installApp({ text, definition, isPrivate }, io.env));
+      const installation = await refusing(() => installApp({ text, definition, isPrivate }, io.env));
       return settle(installation, () => apply(installation.text));
     },
   );
@@ -75,7 +77,7 @@ async function orAsRoot<Answer>(
     if (needed === 'install' && install !== undefined) return install();
     if (needed !== 'uninstall') throw error;
     const { uninstallApp } = await import('../../deploy/helper/index.ts');
-    const installation = asRefusal(() => uninstallApp(app, context.io.env));
+    const installation = await refusing(() => uninstallApp(app, context.io.env));
     if (installation === null) throw error;
     return settle(installation, ask);
   }
@@ -95,14 +97,6 @@ async function settle<Answer>(installation: Installation, ask: () => Promise<Ans
 
 function isRootHere({ options }: CommandContext): boolean {
   return options.host === undefined && process.getuid?.() === 0;
-}
-
-function asRefusal<Result>(change: () => Result): Result {
-  try {
-    return change();
-  } catch (cause) {
-    throw new CtlError(exitCodes.refused, 'requirements_invalid', (cause as Error).message, { cause });
-  }
 }
 
 // i[impl ctl.system-diff]
@@ -140,12 +134,13 @@ async function withPreview(
   const { request, io } = context;
   const { installProblem } = await import('../../deploy/helper/index.ts');
   const problem = installProblem(definition, io.env);
-  if (problem !== null) throw new CtlError(exitCodes.refused, 'requirements_invalid', problem);
+  if (problem !== null) throw refusal(problem);
   const { created, changed, mapped, dropped, files, runs } = answer;
   const isExact = files.every(({ state, diff }) => state === 'same' || diff);
   if (isExact && !created && changed.length === 0) return answer;
   const kept = created ? [] : Object.entries(valuesIn(await request('/apps/show', { app: definition.name })));
-  const followed = mapped.length === 0 ? [] : await groveValues(context);
+  // A node that is in no grove has none.
+  const followed = (mapped.length > 0 && (await unlessRefused(request('/grove/params')))) || [];
   const values = Object.fromEntries([
     ...kept.filter(([name]) => !dropped.includes(name)),
     ...mapped.map(({ app_param, grove_param }) => [
@@ -160,16 +155,6 @@ async function withPreview(
     definition.migrate && (created || changed.length > 0) ? [definition.migrate.command.join(' ')] : [];
   const steps = [...(prepares ? prepareWords(definition) : []), ...migration, ...stepsOf(definition)];
   return { ...answer, files: compared, runs: differs ? steps : runs };
-}
-
-async function groveValues({ request }: CommandContext) {
-  try {
-    return await request('/grove/params');
-  } catch (error) {
-    // A node that is in no grove has none.
-    if (error instanceof CtlError && error.code === 'not_found') return [];
-    throw error;
-  }
 }
 
 const secretMark = '[secret]';

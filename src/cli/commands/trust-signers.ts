@@ -1,30 +1,31 @@
 /** `apps trust`, with which root lists the keys whose signed apps this machine runs, and `apps signers`, which shows the lists of all members. */
-import type { Command } from 'commander';
 import { listsKey, signersText } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
-import { type Run, withExamples } from '../help.ts';
-import { memberTable, safe, showWarnings, withWarnings } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { safe, showMemberTable, shownAsJson, showWarnings, withWarnings } from '../output.ts';
 import { readSignerList, refusing } from '../signed-files.ts';
 
-export function addTrustCommand(apps: Command, run: Run): void {
-  const command = apps
+export function addTrustCommand(apps: CtlCommand, run: Run): void {
+  apps
     .command('trust')
     .description('let this machine run the apps that a key signs (as root)')
     .argument(
       '[keys...]',
       'public SSH keys, or files of them; a list with a higher serial number replaces all keys (default: list the keys)',
-    );
-  withExamples(command, '"ssh-ed25519 AAAA…"', 'app-signers').action(run(trust));
+    )
+    .examples('"ssh-ed25519 AAAA…"', 'app-signers')
+    .action(run(trust));
 }
 
-export function addSignersCommand(apps: Command, run: Run): void {
-  const signers = apps
+export function addSignersCommand(apps: CtlCommand, run: Run): void {
+  apps
     .command('signers')
     .description(
       'the signing keys that each member trusts; members that differ from the newest list come first (leader only)',
-    );
-  withExamples(signers, '').action(run(showSigners));
+    )
+    .examples('')
+    .action(run(showSigners));
 }
 
 async function trust({ io, options, output }: CommandContext, given: readonly string[]): Promise<void> {
@@ -54,15 +55,14 @@ async function trust({ io, options, output }: CommandContext, given: readonly st
 
 async function showSigners({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/grove/signers');
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   const { newest, members } = answer;
   const rows = members.map(({ label, state, signers }) => [
     label,
     state,
     signers === null ? 'does not report its keys' : signersText(signers),
   ]);
-  output.line(memberTable(output.style, ['MEMBER', 'STATE', 'TRUSTS'], rows));
+  showMemberTable(output, ['MEMBER', 'STATE', 'TRUSTS'], rows);
   output.note(
     newest === null
       ? 'no list has a serial number, so none is the newest'

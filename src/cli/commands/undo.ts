@@ -1,21 +1,19 @@
 /** `undo`: one version taken back. `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
 
-import { type Command, InvalidArgumentError } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
+import { InvalidArgumentError } from 'commander';
 import { appOfParam, ctlStep, isName } from '../../protocol/index.ts';
 import { showApplied } from '../apply/show-applied.ts';
-import { inTense, levelText, showConcerned } from '../change-lines.ts';
+import { inTense, levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { showBakeTime } from '../durations.ts';
-import { finishChange } from '../finish-change.ts';
+import { finishChange, finishShown } from '../finish-change.ts';
 import { addGoingBackOptions, type GoingBackOptions, goBack } from '../going-back.ts';
-import { example, type Run, withExamples } from '../help.ts';
-import { count, type Output, safe, showNotes, showWarnings, withWarnings } from '../output.ts';
+import { type CtlCommand, collect, type Run } from '../help.ts';
+import { count, type Output, safe, showNotes, shownAsJson, showWarnings } from '../output.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
-import { answerWarnings, finishPublish } from './rollout.ts';
 
-function addUndoCommand(parent: Command, run: Run): void {
+function addUndoCommand(parent: CtlCommand, run: Run): void {
   const undo = parent
     .command('undo')
     .description('undo (roll back) what one version changed, and nothing else (leader only)')
@@ -25,7 +23,7 @@ function addUndoCommand(parent: Command, run: Run): void {
       advisingRollback(wholeNumber),
     )
     .option('--dry-run', 'show what would change and publish nothing');
-  addGoingBackOptions(withExamples(undo, '--wait', '19 --dry-run')).action(run(undoVersion));
+  addGoingBackOptions(undo.examples('--wait', '19 --dry-run')).action(run(undoVersion));
 }
 
 // i[impl ctl.working-line]
@@ -53,7 +51,7 @@ async function undoVersion(
   await finishChange(context, answer, options);
 }
 
-export function addUndoCommands(grove: Command, run: Run): void {
+export function addUndoCommands(grove: CtlCommand, run: Run): void {
   addUndoCommand(grove, run);
   const revert = grove
     .command('revert')
@@ -67,25 +65,18 @@ export function addUndoCommands(grove: Command, run: Run): void {
     .option(
       '--on <member|group>',
       'only the values that are set for this member or group (repeatable)',
-      (text, earlier: readonly string[] = []) => [...earlier, text],
+      collect,
     )
     .option('--on-all', 'only the values that are set for the whole grove, and those of --on')
     .option('--groups', 'put back the members of the groups too')
     .option('--secrets', 'put back the secrets too, as far as this node can open them')
     .option('--dry-run', 'show what would change and publish nothing')
-    .addHelpText(
-      'after',
-      example(
-        'seedling-ctl revert 12 --dry-run',
-        'seedling-ctl revert 12 greeting',
-        'seedling-ctl revert 12 --secrets --wait',
-      ),
-    );
+    .examples('12 --dry-run', '12 greeting', '12 --secrets --wait');
   addGoingBackOptions(revert).action(run(revertParams));
   grove
     .command('undone')
     .description('changes that members had, and that were lost in a takeover or a restore (leader only)')
-    .addHelpText('after', example('seedling-ctl undone'))
+    .examples('')
     .action(run(listUndone));
   grove
     .command('dismiss')
@@ -93,7 +84,7 @@ export function addUndoCommands(grove: Command, run: Run): void {
       'accept a loss: the changes and revocations of a version, or what a healed member lost (leader only); or keep what a revoked key made',
     )
     .argument('<hash>', 'the hash of the version, the loss or the key, as `status` shows it')
-    .addHelpText('after', example('seedling-ctl dismiss 3fa2b1c409de'))
+    .examples('3fa2b1c409de')
     .action(run(dismiss));
 }
 
@@ -128,17 +119,13 @@ async function revertParams(
   if (changes.length === 0) output.line('nothing differs');
   else showApplied(output, inTense(changes, options), current);
   showSecretsLeft(output, answer, version);
-  const warnings = answerWarnings(answer);
-  showWarnings(output, warnings);
-  if (options.dryRun === true) {
-    showConcerned(output, answer);
-    showBakeTime(context);
-    showNotes(output, answer.notes ?? []);
-    return output.result(withWarnings(answer, warnings));
-  }
   const published = changes.filter(({ change }) => !change.startsWith('trial-')).length;
-  if (published > 0) output.line(`published ${count(published, 'change')} as version ${seq}`);
-  await finishPublish(context, answer, seq, options, warnings);
+  await finishShown(
+    context,
+    answer,
+    options,
+    published > 0 && `published ${count(published, 'change')} as version ${seq}`,
+  );
 }
 
 /** The operator may have meant another version, and must read that before a long list of changes. Returns what is left to show. */
@@ -173,8 +160,7 @@ function showSecretsLeft(output: Output, answer: AnswerOf<'/grove/revert'>, vers
 
 async function listUndone({ request, output }: CommandContext): Promise<void> {
   const versions = await request('/grove/undone');
-  output.result(versions);
-  if (output.json) return;
+  if (shownAsJson(output, versions)) return;
   if (versions.length === 0) output.line('no change is known to be lost');
   for (const version of versions) {
     const { seq, hash, is_verified, members_back, members_lost, values, groups, trials } = version;
@@ -198,8 +184,7 @@ async function listUndone({ request, output }: CommandContext): Promise<void> {
 
 async function dismiss({ request, output }: CommandContext, hash: string): Promise<void> {
   const answer = await request('/grove/undone/dismiss', { hash: hash.toLowerCase() });
-  output.result(answer);
-  if (output.json) return;
+  if (shownAsJson(output, answer)) return;
   if (answer.key !== undefined) output.line(`the keys and tokens that ${safe(answer.key)} made stay`);
   else if (answer.member === undefined)
     output.line(`the grove stays without the changes of version ${answer.seq}`);

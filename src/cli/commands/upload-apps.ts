@@ -1,20 +1,20 @@
 /** `apps upload`: sends the sources of signed definitions to the leader, for a later publish from a machine that lacks them. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Command } from 'commander';
 import { expandHome } from '../../files/index.ts';
 import type { CommandContext } from '../context.ts';
-import { usageError } from '../exit.ts';
-import { type Run, withExamples } from '../help.ts';
-import { type ReadDefinitions, readSignedFile, refusal, signedSuffix, sourcesIn } from '../signed-files.ts';
+import { refusal, usageError } from '../exit.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { type ReadDefinitions, readSignedFile, signedSuffix, sourcesIn } from '../signed-files.ts';
 import { askAbout, nameOf, sendSource } from '../sources/send-sources.ts';
 
-export function addUploadCommand(apps: Command, run: Run): void {
-  const command = apps
+export function addUploadCommand(apps: CtlCommand, run: Run): void {
+  apps
     .command('upload')
     .description('send the files of signed apps to the leader, and publish nothing')
-    .argument('<files...>', 'signed definitions, or directories of them');
-  withExamples(command, 'apps/kiosk.yaml').action(run(uploadApps));
+    .argument('<files...>', 'signed definitions, or directories of them')
+    .examples('apps/kiosk.yaml')
+    .action(run(uploadApps));
 }
 
 async function uploadApps(context: CommandContext, paths: readonly string[]): Promise<void> {

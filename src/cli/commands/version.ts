@@ -1,17 +1,16 @@
 /** `version`: of this program, of the node's program, and of the grove. */
-import type { Command } from 'commander';
 import { OperatorError, packageVersion } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
-import { example, type Run } from '../help.ts';
-import { fields, safe, sentenceCharactersMax } from '../output.ts';
+import type { CtlCommand, Run } from '../help.ts';
+import { safeSentence, showFields } from '../output.ts';
 
-export function addVersionCommand(program: Command, run: Run): void {
+export function addVersionCommand(program: CtlCommand, run: Run): void {
   program
     .command('version')
     .description(
       "the release of this program; with a running node also the node's release, and the grove's version",
     )
-    .addHelpText('after', example('seedling-ctl version'))
+    .examples('')
     .action(run(version));
 }
 
@@ -24,12 +23,10 @@ async function version({ request, output }: CommandContext): Promise<void> {
   const known = node instanceof OperatorError ? null : node;
   const seq = known?.grove.is_member === true ? known.grove.current_seq : null;
   output.result({ version: packageVersion(), node_version: known?.version ?? null, seq });
-  output.line(
-    fields([
-      ['seedling-ctl', `Grove ${packageVersion()}`],
-      ['seedlingd', known === null ? 'not reached' : `Grove ${known.version}`],
-      ...(seq === null ? [] : [['grove', `version ${seq}`] as const]),
-    ]),
-  );
-  if (node instanceof OperatorError) output.note(safe(node.message, sentenceCharactersMax));
+  showFields(output, [
+    ['seedling-ctl', `Grove ${packageVersion()}`],
+    ['seedlingd', known === null ? 'not reached' : `Grove ${known.version}`],
+    ...(seq === null ? [] : [['grove', `version ${seq}`] as const]),
+  ]);
+  if (node instanceof OperatorError) output.note(safeSentence(node.message));
 }
