@@ -59,3 +59,14 @@ export function isRefusal(
 export function refusedError({ reason: { code, message, details } }: { readonly reason: Refusal }): CtlError {
   return new CtlError(exitCodes.refused, code, message, { details });
 }
+
+/** Resolves with the exit code 6 of `work` as its error, and with null if it succeeds. Any other error is thrown. */
+export async function windowsLeftBy(work: Promise<void>): Promise<CtlError | null> {
+  try {
+    await work;
+    return null;
+  } catch (error) {
+    if (error instanceof CtlError && error.exitCode === exitCodes.awaitsWindow) return error;
+    throw error;
+  }
+}

@@ -28,7 +28,7 @@ const everything = emptyProgram();
 await addAllCommands(everything, run);
 
 describe('the groups of commands', () => {
-  it.each(commandGroups.map((group) => [[group.below, ...group.names].join(' '), group] as const))(
+  it.each(commandGroups.map((group) => [group.names.join(' '), group] as const))(
     'names exactly what is declared: %s',
     async (_title, { names, load }) => {
       const parent = new CtlCommand();

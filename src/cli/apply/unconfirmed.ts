@@ -6,7 +6,7 @@
 import type { PlannedRequest } from '../../settings/index.ts';
 import type { PublishedAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes } from '../exit.ts';
+import { CtlError, exitCodes, windowsLeftBy } from '../exit.ts';
 import { labelList } from '../output.ts';
 import type { PublishOptions } from '../publish-options.ts';
 import { askAbsent } from './absent-members.ts';
@@ -40,13 +40,8 @@ export function failIfLeftOut({ left_out = [] }: Answer): void {
 export async function failIfFrozen({ left_out = [] }: Answer, awaitRest: () => Promise<void>): Promise<void> {
   const frozen = left_out.filter(({ is_frozen }) => is_frozen);
   if (frozen.length === 0) return awaitRest();
-  let ofRest = '';
-  try {
-    await awaitRest();
-  } catch (error) {
-    if (!(error instanceof CtlError) || error.exitCode !== exitCodes.awaitsWindow) throw error;
-    ofRest = `. For the rest, ${error.message}`;
-  }
+  const waiting = await windowsLeftBy(awaitRest());
+  const ofRest = waiting === null ? '' : `. For the rest, ${waiting.message}`;
   const message = `not published, because only frozen members could try it: ${namesOf(frozen)}. Run this again when their hours are no longer "never", or take that change out of the file${ofRest}`;
   throw new CtlError(exitCodes.unfollowed, 'left_out', message, { details: { left_out: frozen } });
 }

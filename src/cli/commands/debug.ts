@@ -3,7 +3,6 @@
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { MethodName } from '../../daemon/methods/index.ts';
-import { Option } from 'commander';
 import { expandHome } from '../../files/index.ts';
 import { bundleEventsMax, bundleName, type EventLine, packBundle } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
@@ -21,11 +20,7 @@ export function addDebugCommands(program: CtlCommand, run: Run): void {
     .command('bundle')
     .description('write one archive for a bug report: state, events, transitions; no values of params')
     .argument('[file]', 'the file to write (default: seedling-debug-….tar.gz in this directory)')
-    .addOption(
-      new Option('--seconds <n>', 'how many seconds to record, at most 30')
-        .argParser(wholeNumber)
-        .default(secondsDefault),
-    )
+    .option('--seconds <n>', 'how many seconds to record, at most 30', wholeNumber, secondsDefault)
     .examples('', 'report.tar.gz --seconds 10')
     .action(run(bundle));
 }

@@ -1,5 +1,4 @@
 /** `grove export`: the params and groups of a version, as the file that `grove apply` reads. */
-import { Option } from 'commander';
 import { exportSettings } from '../../settings/index.ts';
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
@@ -10,11 +9,10 @@ export function addExportCommand(grove: CtlCommand, run: Run): void {
   grove
     .command('export')
     .description('print the groups and values, without secrets, as a params file for `apply`')
-    .addOption(
-      new Option(
-        '--seq <version>',
-        'the values at this version, or at the hash of a set-aside one (default: now)',
-      ).argParser(versionName),
+    .option(
+      '--seq <version>',
+      'the values at this version, or at the hash of a set-aside one (default: now)',
+      versionName,
     )
     .examples('> settings.yaml')
     .action(run(exportFile));

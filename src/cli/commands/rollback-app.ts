@@ -25,7 +25,7 @@ export function addRollbackCommand(apps: CtlCommand, run: Run): void {
     .command('rollback')
     .description('go back to the last good release of an app, and wait until it runs (leader only)')
     .argument('<app>')
-    .addOption(new Option('--to <release>', 'this release, as `history APP` lists it').argParser(releaseIn))
+    .option('--to <release>', 'this release, as `history APP` lists it', releaseIn)
     .addOption(levelOption('for this member or group (default: where the app is set)'))
     .addOption(new Option('--on-all', 'for the whole grove').conflicts('on'))
     .option('--dry-run', 'name the release, and publish nothing');

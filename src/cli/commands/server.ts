@@ -1,6 +1,5 @@
 /** `ping`, `status`, `reload`, `audit`, `fingerprint`. */
 
-import { Option } from 'commander';
 import { readNodeFingerprint } from '../../operator/index.ts';
 import { spanText, untoldProblems } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
@@ -29,7 +28,7 @@ export function addServerCommands(program: CtlCommand, run: Run): void {
   program
     .command('audit')
     .description('who asked this node for which change, newest first')
-    .addOption(new Option('--limit <n>', 'at most this many entries (default: 50)').argParser(wholeNumber))
+    .option('--limit <n>', 'at most this many entries (default: 50)', wholeNumber)
     .examples('--limit 200')
     .action(run(audit));
   program

@@ -16,7 +16,7 @@ import {
 } from '../../deploy/apps/rules/index.ts';
 import type { Installation } from '../../deploy/helper/index.ts';
 import { fileReason, isCode, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
-import { sourceAdvice } from '../../protocol/index.ts';
+import { secretMark, sourceAdvice } from '../../protocol/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, refusal } from '../exit.ts';
@@ -156,8 +156,6 @@ async function withPreview(
   const steps = [...(prepares ? prepareWords(definition) : []), ...migration, ...stepsOf(definition)];
   return { ...answer, files: compared, runs: differs ? steps : runs };
 }
-
-const secretMark = '[secret]';
 
 function valuesIn(shown: AnswerOf<'/apps/show'>): AppValues {
   const set = shown.params.filter(({ is_set }) => is_set);
