@@ -428,7 +428,7 @@ function skipPauses() {
   const [realNow, realTimeout] = [performance.now.bind(performance), setTimeout];
   const clock = vi
     .spyOn(performance, 'now')
-    .mockImplementation(() => (isCalledBy(/cli\/\w+-watch\.ts/) ? pauses.totalMs : realNow()));
+    .mockImplementation(() => (isCalledBy(/cli\/\w+\/\w+-watch\.ts/) ? pauses.totalMs : realNow()));
   const timers = vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms = 0, ...rest) => {
     if (!isCalledBy(/cli\/polling\.ts/)) return realTimeout(callback, ms, ...rest);
     pauses.count += 1;

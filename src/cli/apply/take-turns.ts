@@ -3,7 +3,7 @@ import type { TrialAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { type PublishOptions, waveIn } from '../publish-options.ts';
-import { awaitTrial } from '../trial-watch.ts';
+import { awaitTrial } from '../trials/trial-watch.ts';
 
 /** The most attempts of one `apply`. Each concurrent change or trial that comes first costs an attempt. */
 const turnsMax = 16;

@@ -25,9 +25,9 @@ import { readTextFile } from '../../files/index.ts';
 import { plainValue, readSignedApp, type SignedApp, sourceAdvice, utf8Length } from '../../protocol/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import type { CtlIo } from '../context.ts';
+import { changedSources, givenAwayIn, readLocalSources, withSignedPins } from '../files/local-sources.ts';
 import { readInput } from '../read-input.ts';
 import { signedSuffix, sourceOf } from '../signed-files.ts';
-import { changedSources, givenAwayIn, readLocalSources, withSignedPins } from '../sources/local-sources.ts';
 
 export class Definitions {
   /** Sentences that begin with a file. */

@@ -1,8 +1,8 @@
 /** `apps apply` and `apps diff`, and the commands for an app whose files differ from its definition. */
 
+import { statSync } from 'node:fs';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
 import type { AppApplied, AppPreviewed } from '../../deploy/apps/methods/results.ts';
-import { statSync } from 'node:fs';
 import { durationText, holdMsMax, parseDuration, shownStep } from '../../deploy/apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import { ctlStep } from '../../protocol/index.ts';

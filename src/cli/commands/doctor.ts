@@ -13,7 +13,7 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
 import { count, type Output, safeSentence } from '../output.ts';
-import { askRollout } from '../rollout-watch.ts';
+import { askRollout } from '../rollouts/rollout-watch.ts';
 import { serviceFindings, withServiceCommand } from '../service.ts';
 
 export function addDoctorCommand(program: CtlCommand, run: Run): void {

@@ -1,10 +1,10 @@
 /** `grove group …`: named sets of members, which can have their own values. */
 
 import type { CommandContext } from '../context.ts';
-import { finishChange } from '../finish-change.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { count, labelList, labelsOf, safe, shownAsJson } from '../output.ts';
-import type { WaitOptions } from '../rollout-watch.ts';
+import { finishChange } from '../rollouts/finish-change.ts';
+import type { WaitOptions } from '../rollouts/rollout-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from './grove.ts';
 import { addWaitOptions } from './rollout.ts';
 

@@ -3,7 +3,7 @@
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { safe } from '../output.ts';
-import type { WaitOptions } from '../rollout-watch.ts';
+import type { WaitOptions } from '../rollouts/rollout-watch.ts';
 import { addChangeOptions, type ChangeOptions, changeParams } from './grove.ts';
 import { addWaitOptions, finishPublish } from './rollout.ts';
 

@@ -1,17 +1,17 @@
 /** `apps rollback`: the leader chooses an earlier release of an app and publishes it, and the command waits for the members. */
 
-import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { InvalidArgumentError, Option } from 'commander';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { paramOfApp } from '../../protocol/index.ts';
 import { releaseDigits, releaseName, releaseTitle } from '../../text/index.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { withReleaseOutcome } from '../deploy/release-outcome.ts';
 import { CtlError, usageError } from '../exit.ts';
-import { finishChange } from '../finish-change.ts';
-import { addGoingBackOptions, type GoingBackOptions, goBack } from '../going-back.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { type Output, safeSentence, showNotes } from '../output.ts';
+import { addGoingBackOptions, type GoingBackOptions, goBack } from '../releases/going-back.ts';
+import { withReleaseOutcome } from '../releases/release-outcome.ts';
+import { finishChange } from '../rollouts/finish-change.ts';
 import { levelOption } from './params.ts';
 
 interface RollbackOptions extends GoingBackOptions {

@@ -6,7 +6,7 @@ import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
 import { safe, safeSentence, showFields, shownAsJson, showTable, showWarnings } from '../output.ts';
-import { askRollout } from '../rollout-watch.ts';
+import { askRollout } from '../rollouts/rollout-watch.ts';
 import { wholeNumber } from './grove.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 import { showSentences } from './rollout.ts';

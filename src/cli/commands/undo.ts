@@ -1,15 +1,15 @@
 /** `undo`: one version taken back. `grove revert`: the params of a version, back in force. `grove undone` and `dismiss`: changes that were lost. */
 
-import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { InvalidArgumentError } from 'commander';
+import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { appOfParam, ctlStep, isName } from '../../protocol/index.ts';
 import { showApplied } from '../apply/show-applied.ts';
 import { inTense, levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
-import { finishChange, finishShown } from '../finish-change.ts';
-import { addGoingBackOptions, type GoingBackOptions, goBack } from '../going-back.ts';
 import { type CtlCommand, collect, type Run } from '../help.ts';
 import { count, type Output, safe, showNotes, shownAsJson, showWarnings } from '../output.ts';
+import { addGoingBackOptions, type GoingBackOptions, goBack } from '../releases/going-back.ts';
+import { finishChange, finishShown } from '../rollouts/finish-change.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
 

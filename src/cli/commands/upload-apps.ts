@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expandHome } from '../../files/index.ts';
 import type { CommandContext } from '../context.ts';
 import { refusal, usageError } from '../exit.ts';
+import { askAbout, nameOf, sendSource } from '../files/send-sources.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { type ReadDefinitions, readSignedFile, signedSuffix, sourcesIn } from '../signed-files.ts';
-import { askAbout, nameOf, sendSource } from '../sources/send-sources.ts';
 
 export function addUploadCommand(apps: CtlCommand, run: Run): void {
   apps

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { stillFetching } from '../../../../src/cli/fetch-wait.ts';
+import { stillFetching } from '../../../../src/cli/rollouts/fetch-wait.ts';
 import { readFleet } from '../../../../src/deploy/apps/methods/read-fleet.ts';
 import { type AppDefinition, debianArchitecture } from '../../../../src/deploy/apps/rules/index.ts';
 import { markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';

@@ -1,7 +1,7 @@
 /** The end of a `--wait` for which only members with a closed maintenance window are left. */
-import { hurryCommands, neverOpens, openingText, type WindowWait } from '../deploy/rules.ts';
-import { CtlError, exitCodes } from './exit.ts';
-import { labelList, labelsOf, safe } from './output.ts';
+import { hurryCommands, neverOpens, openingText, type WindowWait } from '../../deploy/rules.ts';
+import { CtlError, exitCodes } from '../exit.ts';
+import { labelList, labelsOf, safe } from '../output.ts';
 
 const timesMax = 20;
 

@@ -1,9 +1,8 @@
 /** Prints how a trial stands. */
 
-import { withoutRepeats } from '../protocol/index.ts';
-import { naturalOrder } from '../text/index.ts';
-import type { TrialAnswer } from './answer-types.ts';
-import { furtherOutputs, showFailure } from './failure-lines.ts';
+import { withoutRepeats } from '../../protocol/index.ts';
+import { naturalOrder } from '../../text/index.ts';
+import type { TrialAnswer } from '../answer-types.ts';
 import {
   labelsOf,
   type Output,
@@ -12,7 +11,8 @@ import {
   showMemberTable,
   showTable,
   terminalText,
-} from './output.ts';
+} from '../output.ts';
+import { furtherOutputs, showFailure } from '../rollouts/failure-lines.ts';
 
 type Failures = NonNullable<TrialAnswer['failures']>;
 

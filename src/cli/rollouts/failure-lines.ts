@@ -1,6 +1,6 @@
 /** The short form of a failure: what failed where, its cause, and the next step. */
-import type { SharedFailure } from '../deploy/rollouts/methods/results.ts';
-import { safeSentence, type Output } from './output.ts';
+import type { SharedFailure } from '../../deploy/rollouts/methods/results.ts';
+import { type Output, safeSentence } from '../output.ts';
 
 // i[impl ctl.failures]
 export function showFailure(

@@ -1,10 +1,10 @@
 /** What `apps rollback`, `undo` and `revert` share: their options, and the wait for the files of an earlier release. */
 
 import { Option } from 'commander';
-import type { CommandContext } from './context.ts';
-import { CtlError } from './exit.ts';
-import type { CtlCommand } from './help.ts';
-import { addPublishOptions, type PublishOptions, publishParams } from './publish-options.ts';
+import type { CommandContext } from '../context.ts';
+import { CtlError } from '../exit.ts';
+import type { CtlCommand } from '../help.ts';
+import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
 
 export interface GoingBackOptions extends PublishOptions {
   readonly dryRun?: true;

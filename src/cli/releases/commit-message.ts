@@ -3,11 +3,11 @@ import { realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { errorText, plainValue, readSignedApp } from '../../protocol/index.ts';
 import type { CommandContext, CtlIo } from '../context.ts';
+import { listSuffix } from '../files/file-list.ts';
+import { git } from '../files/ignored-files.ts';
+import type { LocalSource } from '../files/local-sources.ts';
 import { showNotes } from '../output.ts';
 import { signedSuffix } from '../signed-files.ts';
-import { listSuffix } from '../sources/file-list.ts';
-import { git } from '../sources/ignored-files.ts';
-import type { LocalSource } from '../sources/local-sources.ts';
 
 /** The files that a release is made of. `path` is the definition's. */
 interface ReleaseFiles {

@@ -1,10 +1,10 @@
 /** The end of a command that prints its changes as the history does. */
 
-import type { PublishedAnswer } from './answer-types.ts';
-import { inTense, showChanges } from './change-lines.ts';
-import { answerWarnings, finishPublish, showRemarks } from './commands/rollout.ts';
-import type { CommandContext } from './context.ts';
-import { showWarnings, withMoreWarnings } from './output.ts';
+import type { PublishedAnswer } from '../answer-types.ts';
+import { inTense, showChanges } from '../change-lines.ts';
+import { answerWarnings, finishPublish, showRemarks } from '../commands/rollout.ts';
+import type { CommandContext } from '../context.ts';
+import { showWarnings, withMoreWarnings } from '../output.ts';
 import type { WaitOptions } from './rollout-watch.ts';
 
 type ChangeOptions = WaitOptions & { readonly dryRun?: true };

@@ -13,8 +13,8 @@ import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
 import { offerDiagnosis } from '../commands/diagnose.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
-import { showFailure } from '../failure-lines.ts';
 import { safe, showNotes, terminalText } from '../output.ts';
+import { showFailure } from './failure-lines.ts';
 
 /** What a wait adds to the result of a command. A dry run has neither. */
 export interface Awaited {
