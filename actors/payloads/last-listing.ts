@@ -1,13 +1,13 @@
 /** Finds stored payloads: the newest one that lists a node, and the one that an operator names. */
 import type { GroveStore, StoredVersion } from '../../src/ports/index.ts';
 import { payloadView, unknownParts } from '../../src/protocol/index.ts';
-import type { Member, Payload, Refusal, Result, Version } from '../../src/protocol/types.ts';
+import type { Member, Payload, Refusal, Result, VersionId } from '../../src/protocol/types.ts';
 
 /** Payloads read per query. Few are needed, because the last payload but one usually lists a removed node. */
 const readAtOnce = 2;
 
 interface LastListing {
-  readonly version: Version;
+  readonly version: VersionId;
   readonly payload: Payload;
   /** The node as this payload lists it. */
   readonly own: Member;
@@ -53,7 +53,7 @@ export function namedVersion(store: GroveStore, name: number | string): Result<S
 }
 
 /** Finds a version in the history or among the set-aside payloads. */
-export function storedWithHash(store: GroveStore, { seq, hash }: Version): StoredVersion | null {
+export function storedWithHash(store: GroveStore, { seq, hash }: VersionId): StoredVersion | null {
   const stored = store.payloadAt(seq);
   return stored?.version.hash === hash ? stored : store.setAsideAt(hash);
 }

@@ -13,7 +13,7 @@ import {
   splicesMaxOf,
   versionLineBytes,
 } from '../../src/protocol/index.ts';
-import type { Payload, Version } from '../../src/protocol/types.ts';
+import type { Payload, VersionId } from '../../src/protocol/types.ts';
 import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
@@ -58,11 +58,11 @@ export interface PayloadCache {
    * Stores the patch from the previous payload to this one, if it is shorter than the payload. `received`: the patch
    * line that a peer sent.
    */
-  patch(payload: CachedPayload, previous: Version, received?: PatchLine): PatchLine | null;
+  patch(payload: CachedPayload, previous: VersionId, received?: PatchLine): PatchLine | null;
   /**
    * The line that makes `payload` of the payload `base`. Null when the history lacks `base`, or when the whole line is shorter.
    */
-  patchFrom(base: Version, payload: CachedPayload): Uint8Array | null;
+  patchFrom(base: VersionId, payload: CachedPayload): Uint8Array | null;
 }
 
 /** A leader uses its own key, even if an old store lacks it. */
@@ -111,7 +111,7 @@ export function createPayloadCache(
     );
   }
 
-  function patch(payload: CachedPayload, previous: Version, received?: PatchLine): PatchLine | null {
+  function patch(payload: CachedPayload, previous: VersionId, received?: PatchLine): PatchLine | null {
     const base = entries.get(previous.hash);
     if (base === undefined || !(payload instanceof CacheEntry)) return null;
     const line = received?.base === base.hash ? received.line : encodePatch(patchBaseOf(base), payload);
@@ -120,7 +120,7 @@ export function createPayloadCache(
   }
 
   // g[impl gossip.patch]
-  function patchFrom(version: Version, payload: CachedPayload): Uint8Array | null {
+  function patchFrom(version: VersionId, payload: CachedPayload): Uint8Array | null {
     const { patch } = payload;
     if (patch?.base === version.hash) return patch.line;
     const isFull =
@@ -141,7 +141,7 @@ export function createPayloadCache(
    * A patch tells the peer that this node replaced the base too and answers for it (`replacedBy`), so only the history counts: not a
    * set-aside payload, or one that was merely verified. The base is not cached, where it would evict newer payloads.
    */
-  function findBase({ seq, hash }: Version): PatchBase | null {
+  function findBase({ seq, hash }: VersionId): PatchBase | null {
     const stored = store.payloadAt(seq);
     if (stored?.version.hash !== hash) return null;
     const { payload } = stored.signed;

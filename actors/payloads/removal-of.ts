@@ -1,6 +1,6 @@
 /** Finds the payload that removed a former member. No other payload may be sent to that member. */
 import { judgeDescent, payloadView } from '../../src/protocol/index.ts';
-import type { Payload, Version } from '../../src/protocol/types.ts';
+import type { Payload, VersionId } from '../../src/protocol/types.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
 
@@ -14,9 +14,9 @@ export function removalOf(
   log: GroveLog,
   fingerprint: string,
   seq: number | undefined,
-): Version | null {
+): VersionId | null {
   if (seq === undefined) return null;
-  return whenStoreFails<Version | null>(
+  return whenStoreFails<VersionId | null>(
     () => {
       const [before, removal] = [store.payloadAt(seq - 1), store.payloadAt(seq)];
       if (before === null || removal === null) return null;

@@ -16,7 +16,7 @@ import {
   lineOf,
   payloadView,
 } from '../../src/protocol/index.ts';
-import type { Payload, Version } from '../../src/protocol/types.ts';
+import type { Payload, VersionId } from '../../src/protocol/types.ts';
 import { storedVersions, storedWithHash } from '../payloads/last-listing.ts';
 
 /** Unless it is exact, `payload` is an earlier common one, if any is known. */
@@ -53,7 +53,7 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
 function baseByTerms(
   store: GroveStore,
   replaced: Payload,
-  named: Version,
+  named: VersionId,
   later: readonly Payload[],
 ): CommonBase {
   const stored = store.payloadAt(named.seq);
@@ -105,7 +105,7 @@ function baseByDates(store: GroveStore, { replaced, current, rival, ownFromSeq }
   return { isExact: false, payload: null };
 }
 
-function payloadOf(store: GroveStore, version: Version): Payload | null {
+function payloadOf(store: GroveStore, version: VersionId): Payload | null {
   const stored = storedWithHash(store, version);
   return stored && payloadView(stored.signed.payload);
 }

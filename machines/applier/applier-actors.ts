@@ -3,7 +3,7 @@
 import type { Offer } from '../../src/protocol/gossip/broadcast-tree.ts';
 import type { TermsPins } from '../../src/protocol/leaders/terms.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
-import type { AbortReason, Retry, Version, VersionMessage } from '../../src/protocol/types.ts';
+import type { AbortReason, Retry, VersionId, VersionMessage } from '../../src/protocol/types.ts';
 import type { RefusedHash, Standing } from '../events.ts';
 
 /** A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again. */
@@ -25,7 +25,7 @@ export interface VerifyInput {
   /** The keys from which a valid chain of leaders may start. */
   readonly pins: TermsPins;
   /** The payload in force, which peers hold too: this one can be sent as a patch of it. Null while joining. */
-  readonly previous: Version | null;
+  readonly previous: VersionId | null;
 }
 
 /** The result of verifying a candidate, with the clock readings and the rollback floor that its judgement needs. */
@@ -49,8 +49,8 @@ export interface CandidateVerified {
 
 export interface StoreInput {
   /** The version that this payload replaces; null for the node's first payload. */
-  readonly previous: Version | null;
-  readonly version: Version;
+  readonly previous: VersionId | null;
+  readonly version: VersionId;
   readonly revokesUs: boolean;
   readonly replacesSameSeq: boolean;
 }
@@ -71,12 +71,12 @@ export type StoreDone = PayloadStored | { readonly type: 'store.failed'; readonl
 export type KeepInput =
   | {
       readonly kind: 'park';
-      readonly version: Version;
+      readonly version: VersionId;
       readonly why: 'created_in_future' | 'seq_jump';
       readonly fingerprint: string;
     }
   | { readonly kind: 'refuse'; readonly hash: string; readonly reason: AbortReason }
-  | { readonly kind: 'evidence'; readonly versions: readonly Version[]; readonly fingerprint: string };
+  | { readonly kind: 'evidence'; readonly versions: readonly VersionId[]; readonly fingerprint: string };
 export type KeepDone = { readonly type: 'kept' } | { readonly type: 'keep.failed'; readonly detail: string };
 
 /** Parked payloads, read back to be judged again. */

@@ -13,7 +13,7 @@ import {
   revokedReason,
   seqJumpMax,
 } from '../../src/protocol/index.ts';
-import type { PeerEntry, Version } from '../../src/protocol/types.ts';
+import type { PeerEntry, VersionId } from '../../src/protocol/types.ts';
 import { peerName } from '../actor-of-node.ts';
 import type { LinkDialled, LinkRetire, MembersSought, PeersChanged } from '../dial/dial-events.ts';
 import type { LinkAccepted, Publish, Standing } from '../events.ts';
@@ -107,7 +107,7 @@ export function noteGreeted(context: LinkFacts, event: PeerGreeted): LinkStep {
   return changing({ links: { ...context.links, [linkId]: greeted } });
 }
 
-function claimOf({ seq, line }: PeerGreeted): Pick<Version, 'seq' | 'line'> {
+function claimOf({ seq, line }: PeerGreeted): Pick<VersionId, 'seq' | 'line'> {
   return line === undefined ? { seq } : { seq, line };
 }
 
@@ -171,7 +171,7 @@ const goOnAboveMs = 10_000;
 /** Republishes above the version of a member that followed other terms and so has a higher `seq` than the leader. */
 function goOnAbove(
   { input, standing }: LinkFacts,
-  claimed: Pick<Version, 'seq' | 'line'>,
+  claimed: Pick<VersionId, 'seq' | 'line'>,
   at: string,
 ): LinkEffect[] {
   const { seq } = claimed;

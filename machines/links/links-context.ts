@@ -1,6 +1,6 @@
 /** The context of the links actor, and the type of its steps. The context is plain JSON. */
 import { isLater, isListed, isSameLine } from '../../src/protocol/index.ts';
-import type { PeerEntry, RequestActor, Version } from '../../src/protocol/types.ts';
+import type { PeerEntry, RequestActor, VersionId } from '../../src/protocol/types.ts';
 import type { ToDialLoop } from '../dial/dial-events.ts';
 import type { JoinPin, LinkReject, Standing, TrustSet } from '../events.ts';
 import type { SupervisorToTree } from '../gossip-events.ts';
@@ -23,9 +23,9 @@ export interface LinkRecord {
   /** When the peer's first hello arrived, RFC 3339 UTC. */
   readonly greetedAt: string | null;
   /** The version that the peer's greeting claimed, if it was later than this node's. */
-  readonly ahead?: Pick<Version, 'seq' | 'line'>;
+  readonly ahead?: Pick<VersionId, 'seq' | 'line'>;
   /** Of a former member: the payload that removed it, if this node has that payload. */
-  readonly removal?: Version;
+  readonly removal?: VersionId;
   /** The peer's greeting said that the peer may have lost a payload in a crash. */
   readonly recovering?: boolean;
   /** The surplus one of two links to a peer. It closes after a moment, so that lines on their way still arrive. */

@@ -1,6 +1,6 @@
 /** The publisher's context, which is plain JSON, and the functions that read it. */
 import { accepts, isLater, isListed, publishHearingsMin } from '../../src/protocol/index.ts';
-import type { Version } from '../../src/protocol/types.ts';
+import type { VersionId } from '../../src/protocol/types.ts';
 import type { RequestWithdraw, Standing } from '../events.ts';
 import type { PublishRequest } from './publisher-events.ts';
 
@@ -9,11 +9,11 @@ export interface PublisherInput {
   readonly ownFingerprint: string;
 }
 
-export type Claimed = Pick<Version, 'seq' | 'line'>;
+export type Claimed = Pick<VersionId, 'seq' | 'line'>;
 
 export interface PublisherContext {
   ownFingerprint: string;
-  current: Version | null;
+  current: VersionId | null;
   members: readonly string[];
   /** Enough members reported, or the time-out expired. From now on only a newer payload delays publishing. */
   settled: boolean;

@@ -1,7 +1,7 @@
 /** `grove_floors`: the highest number seen in each grove this node left. */
 import type { GroveFloor, GroveStore } from '../ports/store.ts';
 import { isLater } from '../protocol/index.ts';
-import type { Version } from '../protocol/types.ts';
+import type { VersionId } from '../protocol/types.ts';
 import type { Connection } from './database.ts';
 import { bytesToUuid, uuidToBytes, versionFrom } from './encoding.ts';
 import { floorsMax } from './limits.ts';
@@ -53,6 +53,6 @@ export function floorsTable(connection: Connection): FloorsTable {
   };
 }
 
-function versionOfFloor({ seqMax, line }: GroveFloor): Version {
+function versionOfFloor({ seqMax, line }: GroveFloor): VersionId {
   return versionFrom(line ?? null, seqMax, '');
 }

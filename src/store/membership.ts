@@ -1,7 +1,7 @@
 /** `grove_membership` and the row beside it: the one grove this node is in, and the payload it holds. */
 import type { Membership, PayloadCommit, PayloadInForce } from '../ports/store.ts';
 import { payloadView } from '../protocol/index.ts';
-import type { Role, Version } from '../protocol/types.ts';
+import type { Role, VersionId } from '../protocol/types.ts';
 import type { Authentic } from './authentic.ts';
 import type { Connection } from './database.ts';
 import {
@@ -29,7 +29,7 @@ interface MembershipColumns {
 }
 
 /** The part of the current payload against which a commit is checked: same grove, newer payload. */
-export interface CurrentVersion extends Version {
+export interface CurrentVersion extends VersionId {
   readonly groveId: string;
   readonly leaderFingerprint: string;
 }

@@ -1,7 +1,7 @@
 /** `grove_parked_payloads`: verified payloads that wait for their time, or for the operator. */
 import type { GroveStore, ParkedPayload } from '../ports/store.ts';
 import { isLater, parkedPayloadsMax } from '../protocol/index.ts';
-import type { Version } from '../protocol/types.ts';
+import type { VersionId } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connection } from './database.ts';
 import { columnsToSigned, type SignedColumns, signedToColumns, versionFrom } from './encoding.ts';
@@ -18,7 +18,7 @@ interface ParkedColumns extends SignedColumns {
 
 export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<'park'> {
   /** Part of a payload's transaction: what it applies or overtakes no longer waits. */
-  forgetOvertaken(applied: Version): void;
+  forgetOvertaken(applied: VersionId): void;
   /** A transaction that removed parked payloads was rolled back: look at the table again. */
   reread(): void;
   clear(): void;

@@ -16,7 +16,7 @@ import {
   usesLevels,
   versionOf,
 } from '../protocol/index.ts';
-import type { Param, Payload, Version } from '../protocol/types.ts';
+import type { Param, Payload, VersionId } from '../protocol/types.ts';
 import { followParams, type GroveTables } from './commit-payload.ts';
 import type { Connection } from './database.ts';
 import { hexToBytes } from './encoding.ts';
@@ -25,7 +25,7 @@ import { StoreError } from './store-error.ts';
 
 /** An authentic payload that this node held last, or before. */
 interface Base {
-  readonly version: Version;
+  readonly version: VersionId;
   readonly signed: HeldPayload;
   readonly receivedAt: string;
 }
@@ -108,7 +108,7 @@ function heldPayload(tables: GroveTables): Base | null {
 }
 
 /** Whether the row's other columns match the payload. */
-function agrees(stored: CurrentVersion, payload: Payload, version: Version): boolean {
+function agrees(stored: CurrentVersion, payload: Payload, version: VersionId): boolean {
   return (
     payload.grove_id === stored.groveId &&
     payload.leader_fp === stored.leaderFingerprint &&
@@ -129,9 +129,9 @@ function isProjected(rows: readonly Param[], params: readonly Param[]): boolean 
 }
 
 /** The version that was in force and is damaged; null when the stored sequence number is damaged as well. */
-function lostVersion({ seq, line }: CurrentVersion, base: Version): Version | null {
+function lostVersion({ seq, line }: CurrentVersion, base: VersionId): VersionId | null {
   if (parseLine(line) === null) return null;
-  const lost: Version = line === undefined ? { seq, hash: '' } : { seq, hash: '', line };
+  const lost: VersionId = line === undefined ? { seq, hash: '' } : { seq, hash: '', line };
   return isLater(lost, base) && seq - base.seq <= seqJumpMax ? lost : null;
 }
 
@@ -162,7 +162,7 @@ function commitOf(
 }
 
 /** As a floor, so that this node, if it leads, does not sign the number again. */
-function keepLostNumber(tables: GroveTables, payload: Payload, { seq, line }: Version): void {
+function keepLostNumber(tables: GroveTables, payload: Payload, { seq, line }: VersionId): void {
   const [beginner = payload.leader_fp] = beginnersOf(payload.leader_fp, payload);
   const floor = { groveId: payload.grove_id, leaderFingerprint: beginner, seqMax: seq };
   tables.floors.keep(line === undefined ? floor : { ...floor, line });

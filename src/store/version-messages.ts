@@ -1,11 +1,11 @@
 /** `grove_messages`: the operator's message of each version that this node published with one. */
 import type { GroveStore } from '../ports/store.ts';
-import type { Version } from '../protocol/types.ts';
+import type { VersionId } from '../protocol/types.ts';
 import type { Connection } from './database.ts';
 
 export interface MessagesTable extends Pick<GroveStore, 'messageOf'> {
   /** Part of the version's transaction. */
-  keep(version: Version, message: string): void;
+  keep(version: VersionId, message: string): void;
   clear(): void;
 }
 

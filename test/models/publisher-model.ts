@@ -3,7 +3,7 @@ import { assign } from 'xstate';
 import type { Publish, Standing } from '../../machines/events.ts';
 import { publisherMachine } from '../../machines/index.ts';
 import { publishQueueMax } from '../../src/protocol/index.ts';
-import type { Version } from '../../src/protocol/types.ts';
+import type { VersionId } from '../../src/protocol/types.ts';
 import { operator } from '../machines/grove-fixtures.ts';
 import { redefined, state } from './mistakes.ts';
 import type { Model, Moment, Possible } from './model.ts';
@@ -22,7 +22,7 @@ function possible(label: string, event: PublisherEvent): Possible<PublisherMachi
   return { label, event };
 }
 
-function standing(version: Version, members: readonly string[] = [own, 'a', 'b', 'c']): Standing {
+function standing(version: VersionId, members: readonly string[] = [own, 'a', 'b', 'c']): Standing {
   return {
     groveId: 'grove',
     leaderFingerprint: own,
@@ -36,7 +36,7 @@ function standing(version: Version, members: readonly string[] = [own, 'a', 'b',
   };
 }
 
-const before: Version = { seq: 5, hash: 'before' };
+const before: VersionId = { seq: 5, hash: 'before' };
 
 function publish(requestId: string, force = false): Publish {
   return {

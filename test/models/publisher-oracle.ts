@@ -6,7 +6,7 @@ import type { EventFrom } from 'xstate';
 import type { Standing } from '../../machines/events.ts';
 import type { publisherMachine } from '../../machines/index.ts';
 import type { PublishInput } from '../../machines/publisher/publisher-events.ts';
-import type { Version } from '../../src/protocol/types.ts';
+import type { VersionId } from '../../src/protocol/types.ts';
 import type { Row } from '../machines/transition-rows.ts';
 import { demand, type Happening, to } from './model.ts';
 
@@ -18,7 +18,7 @@ interface Waiting {
 }
 
 export interface PublisherMemory {
-  readonly held: Version | null;
+  readonly held: VersionId | null;
   readonly members: readonly string[];
   /** The wait after the start has ended. */
   readonly settled: boolean;
@@ -199,7 +199,7 @@ function isBehind({ spoken, held }: PublisherMemory): boolean {
   return spoken > seqOf(held);
 }
 
-function seqOf(version: Version | null): number {
+function seqOf(version: VersionId | null): number {
   return version?.seq ?? 0;
 }
 

@@ -4,7 +4,7 @@
  */
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Version } from '../../src/protocol/types.ts';
+import type { VersionId } from '../../src/protocol/types.ts';
 import { type Child, connectLocally, createPlace, ctl, type Place, startChild, within } from './support.ts';
 
 /** By default every step kills one leader in its first publish. Further rounds also kill leaders in their second. */
@@ -17,9 +17,9 @@ const followersProgram = fileURLToPath(new URL('programs/followers.mjs', import.
 const steps = ['signed', 'stored', 'sent-to-one', 'sent', 'published', 'answered'] as const;
 
 interface Line {
-  readonly signed?: Version;
-  readonly stored?: Version;
-  readonly received?: Version;
+  readonly signed?: VersionId;
+  readonly stored?: VersionId;
+  readonly received?: VersionId;
   readonly trouble?: unknown;
   readonly ready?: readonly string[];
 }
@@ -150,7 +150,7 @@ function linesOf(lines: readonly string[]): readonly Line[] {
   return lines.map((line) => JSON.parse(line) as Line);
 }
 
-function note(seen: Map<number, Set<string>>, { seq, hash }: Version): void {
+function note(seen: Map<number, Set<string>>, { seq, hash }: VersionId): void {
   seen.set(seq, (seen.get(seq) ?? new Set()).add(hash));
 }
 

@@ -4,7 +4,7 @@
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import type * as PayloadOrder from '../../src/protocol/payload/payload-order.ts';
-import type { Version } from '../../src/protocol/types.ts';
+import type { VersionId } from '../../src/protocol/types.ts';
 import type { World } from '../../src/simulation/world/world.ts';
 
 type CompareLines = typeof PayloadOrder.compareLines;
@@ -21,8 +21,8 @@ beforeAll(async () => {
     const real = await original<typeof PayloadOrder>();
     const compareLines: CompareLines = (left, right) =>
       (planted.order === null ? real.compareLines : planted.order(real.compareLines))(left, right);
-    const isSameLine = (left: Version, right: Version) => compareLines(left.line, right.line) === 0;
-    const isLater = (left: Version, right: Version) => {
+    const isSameLine = (left: VersionId, right: VersionId) => compareLines(left.line, right.line) === 0;
+    const isLater = (left: VersionId, right: VersionId) => {
       const byTerms = compareLines(left.line, right.line);
       return byTerms === 0 ? left.seq > right.seq : byTerms > 0;
     };

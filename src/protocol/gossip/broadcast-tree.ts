@@ -25,12 +25,12 @@ import { leaderLinksMax } from '../dialling/dial-limits.ts';
 import { announcersMax, refusedPayloadsMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
 import { isLater, isSameLine } from '../payload/payload-order.ts';
-import type { HelloMessage, PushMode, Version, Writable } from '../types.ts';
+import type { HelloMessage, PushMode, VersionId, Writable } from '../types.ts';
 import { type Claim, helloFrom } from '../wire/hello-from.ts';
 
 /** The newest payload that was verified here, stored or not. */
 export interface Offer {
-  readonly version: Version;
+  readonly version: VersionId;
   /** Of its whole `version` line. */
   readonly lineBytes: number;
   /** The previous payload, and the size of the patch against it; null when there is no such patch. */
@@ -44,7 +44,7 @@ export interface TreeLink {
   /** The peer's boot number; null until it said hello. */
   readonly boot: string | null;
   /** The newest payload the peer is known to hold: it claimed it, or brought it. */
-  readonly theirs: Version;
+  readonly theirs: VersionId;
   /** Of its last hello. */
   readonly claimedSeq: number;
   /**
@@ -63,9 +63,9 @@ export interface TreeLink {
   /** The last patch could not be applied, so the peer has to send the next payload whole. */
   readonly needsWhole: boolean;
   /** The last payload we sent. */
-  readonly sent: Version | null;
+  readonly sent: VersionId | null;
   /** What our last hello claimed. */
-  readonly announced: Version | null;
+  readonly announced: VersionId | null;
   /** No round has announced over this link yet. A new peer needs an announcement to request a long payload. */
   readonly isNew: boolean;
   /** The surplus link of two to one peer: it closes in a moment. */
@@ -80,7 +80,7 @@ type Coming = 'over-this-link' | 'over-another' | 'over-either' | 'when-asked';
 
 interface Announcer {
   readonly linkId: string;
-  readonly version: Version;
+  readonly version: VersionId;
   readonly comes: Coming;
 }
 
@@ -89,7 +89,7 @@ interface Announcer {
  * it.
  */
 interface Search {
-  readonly wanted: Version;
+  readonly wanted: VersionId;
   /** In the order of their announcements. */
   readonly announcers: readonly Announcer[];
   readonly asked: Announcer | null;
@@ -151,7 +151,7 @@ export type TreeEvent =
   | {
       readonly type: 'link.revoked';
       readonly linkId: string;
-      readonly version: Version;
+      readonly version: VersionId;
       /** The peer was removed before the link came up: it is sent its removal unless it holds a later payload. */
       readonly isFormer?: boolean;
     }
@@ -167,7 +167,7 @@ export type TreeEvent =
   | { readonly type: 'payload.stored'; readonly claim: Claim; readonly lineBytes: number }
   | { readonly type: 'payload.copied'; readonly linkId: string; readonly seq: number }
   /** The peer holds another payload under our number, and ours is kept. */
-  | { readonly type: 'payload.forked'; readonly linkId: string; readonly version: Version }
+  | { readonly type: 'payload.forked'; readonly linkId: string; readonly version: VersionId }
   | { readonly type: 'payload.refused'; readonly hash: string }
   | { readonly type: 'refusal.forgotten'; readonly hash: string }
   /** A patch arrived over this link, and its base payload is missing here. */
@@ -184,7 +184,7 @@ export type TreeOutput =
   | {
       readonly do: 'send-payload';
       readonly linkId: string;
-      readonly version: Version;
+      readonly version: VersionId;
       readonly base: string | null;
       readonly baseSeq?: number;
     }
@@ -238,7 +238,7 @@ const calmRoundsApart = 4;
 /** A peer that announced none of more than this many versions is taken to announce seldom. */
 const silentVersions = 4;
 
-const nothingHeld: Version = { seq: 0, hash: '' };
+const nothingHeld: VersionId = { seq: 0, hash: '' };
 
 export function initialTree(input: {
   readonly fingerprint: string;
@@ -279,7 +279,7 @@ export function linkOf({ links }: Pick<TreeState, 'links'>, linkId: string | nul
   return links.find((link) => link.linkId === linkId);
 }
 
-export function sameVersion(left: Version | null, right: Version | null): boolean {
+export function sameVersion(left: VersionId | null, right: VersionId | null): boolean {
   return left !== null && right !== null && left.seq === right.seq && left.hash === right.hash;
 }
 
@@ -511,7 +511,7 @@ class Turn {
 
   // g[impl gossip.revocation]
   /** Sends the payload that removes the peer, if the peer holds the payload before it or is receiving that one. */
-  #prove(linkId: string, version: Version, isFormer: boolean): void {
+  #prove(linkId: string, version: VersionId, isFormer: boolean): void {
     const link = this.#link(linkId);
     if (link === undefined) return;
     const before = version.seq - 1;
@@ -692,7 +692,7 @@ class Turn {
   }
 
   // g[impl gossip.fork]
-  #settleFork(linkId: string, version: Version): void {
+  #settleFork(linkId: string, version: VersionId): void {
     this.#noteHeld(linkId, version);
     const link = this.#link(linkId);
     if (link !== undefined && this.#shouldSend(link, 'verified')) this.#send(linkId);
@@ -770,7 +770,7 @@ class Turn {
     return this.state.links.find(isTwin)?.linkId ?? linkId;
   }
 
-  #endSearch(arrived: Version): void {
+  #endSearch(arrived: VersionId): void {
     const { search } = this.state;
     if (search === null) return;
     const announcers = search.announcers.filter(({ version }) => isLater(version, arrived));
@@ -798,7 +798,7 @@ class Turn {
     });
     if (search === null) return;
     const announcers = search.announcers.filter(({ version }) => version.hash !== hash);
-    const wanted = announcers.reduce<Version | null>(newerOf, null);
+    const wanted = announcers.reduce<VersionId | null>(newerOf, null);
     if (search.wanted.hash !== hash) this.#change({ search: { ...search, announcers } });
     else if (wanted === null) this.#stopSearch();
     else {
@@ -876,7 +876,7 @@ class Turn {
     this.#edit(link).sent = version;
   }
 
-  #sending(link: TreeLink, version: Version): SendPayload {
+  #sending(link: TreeLink, version: VersionId): SendPayload {
     const base = this.#baseFor(link, version);
     const whole = { do: 'send-payload', linkId: link.linkId, version, base: null } as const;
     return base === null ? whole : { ...whole, base: base.hash, baseSeq: base.seq };
@@ -884,7 +884,7 @@ class Turn {
 
   // g[impl gossip.patch]
   /** The newest payload that the peer holds or was sent over this link; null if `version` has to be sent whole. */
-  #baseFor({ readsPatches, theirs, sent }: TreeLink, version: Version): Version | null {
+  #baseFor({ readsPatches, theirs, sent }: TreeLink, version: VersionId): VersionId | null {
     const base = sent !== null && isLater(sent, theirs) ? sent : theirs;
     return readsPatches && base.seq > 0 && isLater(version, base) ? base : null;
   }
@@ -924,7 +924,7 @@ class Turn {
   }
 
   /** What a peer holds never becomes less while the link lasts. */
-  #noteHeld(linkId: string, version: Version): void {
+  #noteHeld(linkId: string, version: VersionId): void {
     const link = this.#link(linkId);
     if (link !== undefined && !isLater(link.theirs, version)) this.#edit(link).theirs = version;
   }
@@ -1008,7 +1008,7 @@ function hasDelivered(link: TreeLink, { fingerprint, boot }: PayloadVerified): b
  * The lazy link that announced the payload before the eager link delivered it: the one that was grafted, or else the
  * first announcer. An eager link outside the tree would only announce the next long payload as well.
  */
-function nearerThanSender({ asked, announcers }: Search, arrived: Version): Announcer | undefined {
+function nearerThanSender({ asked, announcers }: Search, arrived: VersionId): Announcer | undefined {
   const ways: readonly Coming[] = asked === null ? ['over-another'] : ['over-another', 'over-either'];
   const known = asked === null ? announcers : [asked];
   return known.find(({ version, comes }) => sameVersion(version, arrived) && ways.includes(comes));
@@ -1020,11 +1020,11 @@ function longestUnannounced(links: readonly TreeLink[], max: number): readonly T
   return links.toSorted((left, right) => announcedSeq(left) - announcedSeq(right)).slice(0, max);
 }
 
-function newerOf(newest: Version | null, { version }: Announcer): Version {
+function newerOf(newest: VersionId | null, { version }: Announcer): VersionId {
   return newest !== null && !isLater(version, newest) ? newest : version;
 }
 
 /** The version that a hello claims. */
-function claimOf({ our_seq: seq, our_payload_hash: hash, line }: HelloMessage): Version {
+function claimOf({ our_seq: seq, our_payload_hash: hash, line }: HelloMessage): VersionId {
   return line === undefined ? { seq, hash } : { seq, hash, line };
 }

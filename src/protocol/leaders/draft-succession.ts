@@ -23,7 +23,7 @@ import type {
   Standby,
   Succession,
   SuccessionChange,
-  Version,
+  VersionId,
 } from '../types.ts';
 import { chainHash, type GrantSigner, recoveryBytes, signGrant, successionOf } from './terms.ts';
 
@@ -210,7 +210,7 @@ function takeOver(
 function begin(
   current: Payload,
   { rank, grant }: Standby,
-  after: Version,
+  after: VersionId,
   signer: TermsSigner,
 ): SuccessionResult {
   const { terms, issue = 1 } = current;
@@ -223,7 +223,7 @@ function begin(
 
 // g[impl terms.former-leader]
 /** A former leader ends all later terms by withdrawing the grant on which they are based. */
-function leadAgain(current: Payload, index: number, after: Version, signer: TermsSigner): SuccessionResult {
+function leadAgain(current: Payload, index: number, after: VersionId, signer: TermsSigner): SuccessionResult {
   const [first, ...others] = current.terms ?? [];
   const successor = others[index];
   assert(first !== undefined && successor !== undefined, 'a former leader has a successor in the chain');
@@ -248,7 +248,7 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
 function begun(
   current: Payload,
   terms: readonly [FirstTerm, ...NextTerm[]],
-  reissue: { readonly issue: number; readonly after: Version } | null,
+  reissue: { readonly issue: number; readonly after: VersionId } | null,
   signer: TermsSigner,
 ): SuccessionResult {
   const { recovery_key, standby = [] } = current;
@@ -307,7 +307,7 @@ function chainOf({ terms }: Payload, { publicKey }: TermsSigner): readonly [Firs
 }
 
 function recoveryTerm(
-  after: Version,
+  after: VersionId,
   recovery: number,
   grant: string,
   { publicKey }: TermsSigner,
@@ -317,7 +317,7 @@ function recoveryTerm(
 
 /** The payload that a new term or issue builds on. It reveals payloads that others published in parallel. */
 const baseOf = memoized(
-  (current: Payload): Version => ({ seq: current.seq, hash: digestPayload(toJson(current)).hash }),
+  (current: Payload): VersionId => ({ seq: current.seq, hash: digestPayload(toJson(current)).hash }),
 );
 
 function candidateProblem(current: Payload, fingerprint: string): Refused | null {

@@ -9,7 +9,7 @@ import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readSuccession, type TermsPins, versionOf } from '../leaders/terms.ts';
 import type { PayloadLimits } from '../limits.ts';
 import { futureToleranceMs, payloadLimits, seqJumpMax, strictWindowMs } from '../limits.ts';
-import type { AbortReason, Json, Payload, Succession, Version, VersionMessage } from '../types.ts';
+import type { AbortReason, Json, Payload, Succession, VersionId, VersionMessage } from '../types.ts';
 import { otherReason } from '../wire/abort-reasons.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
 import { abortReasonOf, describePayloadRefusal, isSeq, validatePayload } from './payload.ts';
@@ -25,7 +25,7 @@ export interface Holding {
   readonly pins?: TermsPins;
   /** Null while joining a grove whose id is not known yet. */
   readonly groveId: string | null;
-  readonly version: Version;
+  readonly version: VersionId;
   /** Of the payload we hold; null while joining. */
   readonly signature: string | null;
 }
@@ -48,7 +48,7 @@ interface RefusedVerdict {
 
 export interface Judged {
   /** The number and hash of the payload. */
-  readonly version: Version;
+  readonly version: VersionId;
   readonly payload: Payload;
   /** Applying it ends our membership. */
   readonly revokesUs: boolean;

@@ -9,7 +9,7 @@
  */
 import { assert } from '../assert.ts';
 import { integerMax, termsMax } from '../limits.ts';
-import type { Version } from '../types.ts';
+import type { VersionId } from '../types.ts';
 
 /** One leader of the chain: the issue of its grants, and who followed it. */
 export interface LineStep {
@@ -25,13 +25,13 @@ export interface Line {
 }
 
 /** Whether `left` has a later term, or the same term and a higher number. False for both payloads of a fork. */
-export function isLater(left: Version, right: Version): boolean {
+export function isLater(left: VersionId, right: VersionId): boolean {
   const byTerms = left.line === right.line ? 0 : compareLines(left.line, right.line);
   return byTerms === 0 ? left.seq > right.seq : byTerms > 0;
 }
 
 /** The same terms, maybe under different numbers. */
-export function isSameLine(left: Version, right: Version): boolean {
+export function isSameLine(left: VersionId, right: VersionId): boolean {
   return left.line === right.line || compareLines(left.line, right.line) === 0;
 }
 

@@ -19,7 +19,7 @@ import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readableValues } from '../levels/member-values.ts';
 import { withOnly } from '../levels/narrowed.ts';
 import { integerMax } from '../limits.ts';
-import type { Json, Payload, Retry, RetryScope, Succession, Version } from '../types.ts';
+import type { Json, Payload, Retry, RetryScope, Succession, VersionId } from '../types.ts';
 import { isName, labelProblem } from './names.ts';
 
 type JsonObject = { readonly [key: string]: Json };
@@ -28,11 +28,11 @@ type JsonObject = { readonly [key: string]: Json };
 export const retriesMax = 64;
 
 /** Without a later issue, `after` is only an upper bound of a version's number. This one bounds nothing. */
-const noBase: Version = { hash: '0'.repeat(64), seq: integerMax };
+const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
 /** The signed form has this in place of `noBase` beside marks of returns. */
-const noBaseWithReturns: Version = { ...noBase, hash: 'f'.repeat(64) };
+const noBaseWithReturns: VersionId = { ...noBase, hash: 'f'.repeat(64) };
 /** The same beside resumes. A standby of 0.13.0 takes this one for a real version, and so keeps the list that it does not know. */
-const noBaseWithResumes: Version = { ...noBase, hash: 'e'.repeat(64) };
+const noBaseWithResumes: VersionId = { ...noBase, hash: 'e'.repeat(64) };
 
 const requestKinds = ['retry', 'restart', 'resume'] as const;
 export type RequestKind = (typeof requestKinds)[number];
@@ -48,7 +48,7 @@ export function requestKind({ restart, resume }: RetryScope): RequestKind {
  */
 export function afterWithRetries(
   requests: readonly Retry[],
-  after: Version | undefined,
+  after: VersionId | undefined,
   displaced: Json | undefined,
   returns: Json | undefined,
 ): Json {
@@ -68,7 +68,7 @@ export function afterWithRetries(
 }
 
 /** Removes the requests, a displaced trial, the marks of returns and the placeholder `noBase` from the field `after`. */
-export function afterWithoutRetries(after: Version): Pick<Succession, 'after'> {
+export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'> {
   if (!('retries' in after || 'resumes' in after || 'returns' in after)) return { after };
   const {
     retries: _retries,

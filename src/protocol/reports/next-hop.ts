@@ -1,11 +1,11 @@
 /** Which neighbour is nearer to the leader. These functions only read the facts of the relay, so all three of its parts use them. */
 import { leaderLinksMin } from '../dialling/dial-limits.ts';
 import { isListed } from '../payload/member-list.ts';
-import type { Version } from '../types.ts';
+import type { VersionId } from '../types.ts';
 import { isLeading, type RelayFacts, type RelayLink } from './relay-part.ts';
 
 /** The newest version that each peer sent or announced, as the broadcast tree knows it. */
-export type Holdings = readonly { readonly linkId: string; readonly theirs: Version }[];
+export type Holdings = readonly { readonly linkId: string; readonly theirs: VersionId }[];
 
 // g[impl report.rank] g[impl report.around]
 /**

@@ -1,5 +1,5 @@
 /** What the three parts of the relay of reports have in common. `report-relay.ts` puts them together. */
-import type { Report, ReportsMessage, Version, Writable } from '../types.ts';
+import type { Report, ReportsMessage, VersionId, Writable } from '../types.ts';
 import type { ByFingerprint } from './by-fingerprint.ts';
 import type { LostLink } from './member-losses.ts';
 import type { Upstream } from './report-details.ts';
@@ -9,7 +9,7 @@ import type { ReportHistory } from './report-history.ts';
 export interface RelayStanding {
   readonly groveId: string;
   readonly leaderFingerprint: string;
-  readonly version: Version;
+  readonly version: VersionId;
   /** Ascending. */
   readonly members: readonly string[];
 }

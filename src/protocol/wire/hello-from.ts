@@ -1,7 +1,7 @@
 /** Builds the `hello` message of a node from its stored payload and its wishes for the link. */
 
 import { nilUuid } from '../payload/names.ts';
-import type { HelloMessage, PushMode, Role, Version, Writable } from '../types.ts';
+import type { HelloMessage, PushMode, Role, VersionId, Writable } from '../types.ts';
 import { protocolVersion } from './judge-hello.ts';
 
 /** What a hello claims: the payload that this node has stored. */
@@ -11,7 +11,7 @@ export interface Claim {
   /** Null until the leader's key was received. Patches come without it. */
   readonly leaderKey: string | null;
   readonly role: Role;
-  readonly version: Version;
+  readonly version: VersionId;
   /** Fingerprints of its members, ascending. The tree sends payloads to them alone. */
   readonly members?: readonly string[];
 }

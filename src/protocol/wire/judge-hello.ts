@@ -2,7 +2,7 @@
 
 import { nilUuid } from '../payload/names.ts';
 import { isLater } from '../payload/payload-order.ts';
-import type { AbortReason, HelloMessage, Version } from '../types.ts';
+import type { AbortReason, HelloMessage, VersionId } from '../types.ts';
 import { otherReason } from './abort-reasons.ts';
 
 /** The version of the protocol this implementation speaks. */
@@ -59,6 +59,6 @@ export function judgeHello(
   return { kind: 'accept' };
 }
 
-function versionOf({ our_seq: seq, line }: Pick<HelloMessage, 'our_seq' | 'line'>): Version {
+function versionOf({ our_seq: seq, line }: Pick<HelloMessage, 'our_seq' | 'line'>): VersionId {
   return line === undefined ? { seq, hash: '' } : { seq, hash: '', line };
 }

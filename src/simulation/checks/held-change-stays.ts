@@ -1,6 +1,6 @@
 /** Checks that a change which a member held stays in force, or is named on the leader within a minute of a link. */
 import { isSealed, type UndoneChanges } from '../../protocol/index.ts';
-import type { Payload, Place, Version } from '../../protocol/types.ts';
+import type { Payload, Place, VersionId } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { addPublished, buildsOn, isRecovery, type Published } from './published-versions.ts';
@@ -27,7 +27,7 @@ export function heldChangeStays(): Check {
   const losses = new Map<Published, Loss>();
   const judged = new Set<Published>();
 
-  function learn(node: SimulatedNode, version: Version): Published | null {
+  function learn(node: SimulatedNode, version: VersionId): Published | null {
     const known = published.get(version.hash);
     if (known !== undefined) return known;
     const learnt = addPublished(published, node, version);

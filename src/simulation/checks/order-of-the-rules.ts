@@ -2,7 +2,7 @@
  * Which of two payloads is newer, written down a second time from the rules: a mistake in the program's own order must not
  * hide itself from the checks.
  */
-import type { Version } from '../../protocol/types.ts';
+import type { VersionId } from '../../protocol/types.ts';
 
 // As sort keys: where they first differ, the greater one is newer. Fingerprints count the other way round.
 const smallerFirst = (hex: string) =>
@@ -10,7 +10,7 @@ const smallerFirst = (hex: string) =>
 const larger = (number: string) => number.padStart(16, '0');
 const lowerFirst = (number: string) => (10 ** 15 - Number(number)).toString().padStart(16, '0');
 
-function sortKey({ line = '/1', seq }: Version): readonly string[] {
+function sortKey({ line = '/1', seq }: VersionId): readonly string[] {
   const [head = '', ...steps] = line.split('/');
   const [recovery, beginner = ''] = head.split('.');
   const began = head === '' ? ['', ''] : [larger(recovery ?? ''), smallerFirst(beginner)];
@@ -24,7 +24,7 @@ function sortKey({ line = '/1', seq }: Version): readonly string[] {
 }
 
 /** Compares term and number only. Two different payloads with the same number form a fork, and neither is newer. */
-export function isNewerByTheRules(version: Version, than: Version): boolean {
+export function isNewerByTheRules(version: VersionId, than: VersionId): boolean {
   if (version.line === than.line) return version.seq > than.seq;
   const [keys, others] = [sortKey(version), sortKey(than)];
   const index = keys.findIndex((key, at) => key !== others[at]);

@@ -1,10 +1,10 @@
 /** Records what the nodes cannot know: which payload each one was built on. */
 import { payloadView } from '../../protocol/index.ts';
-import type { Payload, Version } from '../../protocol/types.ts';
+import type { Payload, VersionId } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 
 export interface Published {
-  readonly version: Version;
+  readonly version: VersionId;
   readonly payload: Payload;
   readonly parent: Published | null;
 }
@@ -16,7 +16,7 @@ export interface Published {
 export function addPublished(
   published: Map<string, Published>,
   node: SimulatedNode,
-  version: Version,
+  version: VersionId,
 ): Published | null {
   const [newest, below] = node.store.history({ limit: 2 });
   if (newest?.version.hash !== version.hash) return null;

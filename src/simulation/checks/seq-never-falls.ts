@@ -2,12 +2,12 @@
  * Checks that a node never returns to an older payload, in memory or on disk, except once after each restored
  * backup. The order comes from the written rules, not from the node's code: the term first, then the number.
  */
-import type { Version } from '../../protocol/types.ts';
+import type { VersionId } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';
 
-interface Seen extends Version {
+interface Seen extends VersionId {
   /** How many times the node's disk had been restored by then. */
   readonly restores: number;
 }
@@ -39,7 +39,7 @@ export function seqNeverFalls(): Check {
  * A payload with the same term and number may replace the stored one only if its hash is smaller: the rule that
  * settles forks.
  */
-function fallFrom(known: Map<number, Seen>, node: SimulatedNode, version: Version): string | null {
+function fallFrom(known: Map<number, Seen>, node: SimulatedNode, version: VersionId): string | null {
   const { number, restores } = node;
   const before = known.get(number);
   known.set(number, { restores, ...version });
@@ -48,6 +48,6 @@ function fallFrom(known: Map<number, Seen>, node: SimulatedNode, version: Versio
   return version.hash <= before.hash ? null : `from one payload ${version.seq} to one with a larger hash`;
 }
 
-function nameOf({ seq, line }: Version): string {
+function nameOf({ seq, line }: VersionId): string {
   return line === undefined ? `${seq}` : `${seq} of ${line.replace(/([0-9a-f]{8})[0-9a-f]+/g, '$1')}`;
 }

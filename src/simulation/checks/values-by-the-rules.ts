@@ -3,7 +3,7 @@
  * would then be on both sides.
  */
 import { isSealed, openValue, payloadView } from '../../protocol/index.ts';
-import type { Payload, Place, Value, Version } from '../../protocol/types.ts';
+import type { Payload, Place, Value, VersionId } from '../../protocol/types.ts';
 import { SimulatedSecrets } from '../world/simulated-hooks.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 
@@ -48,7 +48,7 @@ export function textOf(node: SimulatedNode, payload: Payload, value: Value): str
   return texts.get(value.value);
 }
 
-const payloads = new WeakMap<Version, Payload>();
+const payloads = new WeakMap<VersionId, Payload>();
 
 export function payloadOnDisk({ onDisk, store }: SimulatedNode): Payload | null {
   if (onDisk === null) return null;

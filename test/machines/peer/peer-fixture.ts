@@ -5,7 +5,7 @@ import type { PeerInput } from '../../../machines/peer/peer-context.ts';
 import type { HelloEvent, VersionEvent } from '../../../machines/peer/peer-events.ts';
 import { peerMachine } from '../../../machines/peer/peer-machine.ts';
 import { closeCodes } from '../../../src/protocol/index.ts';
-import type { AbortReason, HelloMessage, Version } from '../../../src/protocol/types.ts';
+import type { AbortReason, HelloMessage, VersionId } from '../../../src/protocol/types.ts';
 import { exampleHello, fingerprints, groveId, leader } from '../../protocol/fixtures.ts';
 import { begin, type Row, said, step, walk } from '../transition-rows.ts';
 
@@ -18,7 +18,7 @@ export const linkId = 'link-1';
 const boot = '7';
 
 /** The payload of a number; another letter is another payload under the same number. */
-export function version(seq: number, letter = 'e'): Version {
+export function version(seq: number, letter = 'e'): VersionId {
   return seq === 0 ? { seq, hash: '' } : { seq, hash: `${letter}${seq.toString(16).padStart(63, '0')}` };
 }
 

@@ -6,7 +6,7 @@ import type { EventFrom } from 'xstate';
 import type { Standing } from '../../../machines/events.ts';
 import type { applierMachine } from '../../../machines/index.ts';
 import type { Offer } from '../../../src/protocol/gossip/broadcast-tree.ts';
-import type { Version } from '../../../src/protocol/types.ts';
+import type { VersionId } from '../../../src/protocol/types.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening, to } from '../model.ts';
 import { later, nameOf, nameOfHash, type Offered, offerOf } from './applier-offers.ts';
@@ -28,7 +28,7 @@ const refusedMs = 3_600_000;
 type Stage = 'verifying' | 'storing' | 'degraded' | 'evidence' | 'parking' | 'refusing';
 
 export interface ApplierMemory {
-  readonly held: Version | null;
+  readonly held: VersionId | null;
   readonly joins: boolean;
   /** The parked payloads are being read back. */
   readonly reads: boolean;
@@ -183,7 +183,7 @@ function read(expected: Expectation, found: readonly string[]): Expectation {
 /**
  * The leader stored its own payload. Candidates judged against the previous one and not stored yet are judged again.
  */
-function publishes(expected: Expectation, version: Version): Expectation {
+function publishes(expected: Expectation, version: VersionId): Expectation {
   const { current, held } = expected.memory;
   const seq = held?.seq ?? 0;
   const known = { held: version.seq >= seq ? version : held };
@@ -266,7 +266,7 @@ function stores(expected: Expectation): Expectation {
   return { ...next, starts: [`store ${payloadOf(current)} over ${nameOfHash(held?.hash ?? '')}`] };
 }
 
-function stored(expected: Expectation, version: Version): Expectation {
+function stored(expected: Expectation, version: VersionId): Expectation {
   const { current, held, parked } = expected.memory;
   if (current === null) return expected;
   const rises = version.seq > (held?.seq ?? 0);
@@ -417,11 +417,11 @@ function textOf(reason: unknown): string {
 function startOf(input: unknown): string {
   const given = input as Said;
   if (given.message !== undefined) return `verify ${nameOf(given.message as Offered['message'])}`;
-  const version = given.version as Version | undefined;
+  const version = given.version as VersionId | undefined;
   if (given.kind === 'refuse') return `keep refusing ${nameOfHash(String(given.hash))}`;
   if (given.kind === 'park') return `keep parking ${nameOfHash(version?.hash ?? '')}`;
   if (given.kind === 'evidence')
-    return `keep evidence ${nameOfHash((given.versions as Version[]).at(-1)?.hash ?? '')}`;
+    return `keep evidence ${nameOfHash((given.versions as VersionId[]).at(-1)?.hash ?? '')}`;
   if (version === undefined) return 'read';
-  return `store ${nameOfHash(version.hash)} over ${nameOfHash((given.previous as Version | null)?.hash ?? '')}`;
+  return `store ${nameOfHash(version.hash)} over ${nameOfHash((given.previous as VersionId | null)?.hash ?? '')}`;
 }

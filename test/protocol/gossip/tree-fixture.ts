@@ -11,13 +11,13 @@ import {
   type TreeOutput,
   type TreeState,
 } from '../../../src/protocol/gossip/broadcast-tree.ts';
-import type { HelloMessage, PushMode, Version } from '../../../src/protocol/types.ts';
+import type { HelloMessage, PushMode, VersionId } from '../../../src/protocol/types.ts';
 import type { Claim } from '../../../src/protocol/wire/hello-from.ts';
 
 type EventOf<Type extends TreeEvent['type']> = Extract<TreeEvent, { type: Type }>;
 
 /** Payload `p6` has the number 6, `q6` is another one under that number, and `l6` has a long line. */
-export function payload(name: string): Version {
+export function payload(name: string): VersionId {
   return { seq: Number(name.slice(1)), hash: name };
 }
 

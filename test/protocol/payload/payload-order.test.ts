@@ -1,7 +1,13 @@
 /** Which of two payloads is newer: one total order, whatever the terms. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { formatLine, isLater, type LineStep, parseLine, type Version } from '../../../src/protocol/index.ts';
+import {
+  formatLine,
+  isLater,
+  type LineStep,
+  parseLine,
+  type VersionId,
+} from '../../../src/protocol/index.ts';
 import { fingerprints } from '../fixtures.ts';
 
 const [one = '', two = '', three = ''] = fingerprints;
@@ -22,7 +28,7 @@ const line = fc
   });
 const version = fc
   .record({ line, seq: fc.integer({ min: 1, max: 3 }), hash: fingerprint })
-  .map(({ line: terms, ...held }): Version => {
+  .map(({ line: terms, ...held }): VersionId => {
     const text = formatLine(terms);
     return text === undefined ? held : { ...held, line: text };
   });
@@ -41,7 +47,7 @@ describe('the order of payloads', () => {
 
   // g[verify terms.order]
   it('puts recoveries, issues, takeovers and ranks before numbers', () => {
-    const held = (text: string | undefined, seq: number): Version => {
+    const held = (text: string | undefined, seq: number): VersionId => {
       return text === undefined ? { seq, hash: one } : { seq, hash: one, line: text };
     };
     const ascending = [

@@ -21,7 +21,7 @@ import {
   paramOfApp,
   type TriedApps,
 } from '../../../protocol/index.ts';
-import type { Payload, ReportFacts, Version } from '../../../protocol/types.ts';
+import type { Payload, ReportFacts, VersionId } from '../../../protocol/types.ts';
 import { mayFollow } from '../../windows/rules/window-waits.ts';
 import { appObstacle, cannotRunAny, isAppObstacle } from './app-readiness.ts';
 import { blamesAny, isWait, type Outcome, outcomeOfApps, troublesOf, troublesWith } from './app-troubles.ts';
@@ -34,7 +34,7 @@ export interface GroveNow {
   readonly hash: string;
   readonly members: readonly JudgedMember[];
   /** An earlier version of this leader's history; null for any other. Slow, and asked only about members that are away. */
-  payloadOf(version: Version): Payload | null;
+  payloadOf(version: VersionId): Payload | null;
   /** Without it, only a member's report says which params its signed apps follow. */
   readonly followedBy?: FollowedBy;
 }

@@ -20,7 +20,7 @@ import {
   timestampStepMs,
 } from '../../../protocol/index.ts';
 import type { PublishedVersion } from '../../../protocol/reports/published-version.ts';
-import type { ReportFacts, Version } from '../../../protocol/types.ts';
+import type { ReportFacts, VersionId } from '../../../protocol/types.ts';
 import { appObstacle } from './app-readiness.ts';
 import { onlyWaits } from './app-troubles.ts';
 
@@ -94,7 +94,7 @@ export interface MemberEvidence {
   readonly heard: ({ readonly report: Said; readonly heardMs: number } & ReportHistory) | null;
   /** A link that is up: the version that the member claims over it, and the boot number of its process. */
   readonly link: {
-    readonly holds: Version;
+    readonly holds: VersionId;
     readonly boot: string | null;
   } | null;
   readonly loss: Loss | null;
