@@ -13,12 +13,12 @@ export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]:
 export function floorOfRejoinRoute(store: GroveStore): GroveFloor | null {
   const rejoinRoute = store.note(rejoinRouteNote);
   if (rejoinRoute === null) return null;
-  const { seq: seqMax, line } = rejoinRoute.confirmed;
+  const { seq: seqMax, line: termChain } = rejoinRoute.confirmed;
   return {
     groveId: rejoinRoute.groveId,
     leaderFingerprint: rejoinRoute.beginner,
     seqMax,
-    ...(line !== undefined && { line }),
+    ...(termChain !== undefined && { line: termChain }),
   };
 }
 

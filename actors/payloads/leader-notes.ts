@@ -4,13 +4,13 @@ import { declareNote } from '../../src/ports/index.ts';
 import type { RemovedLeader } from '../../src/protocol/index.ts';
 import {
   hasUsedRecoveryKey,
-  lineOf,
   payloadView,
   placeOfNewKey,
   type RecoveryKeyOrigin,
   type RecoveryKeyPlace,
   recoveryKeyOrigin,
   removedLeaderAfter,
+  termChainOf,
 } from '../../src/protocol/index.ts';
 import type { Payload } from '../../src/protocol/types.ts';
 import { storedVersions } from './last-listing.ts';
@@ -35,7 +35,11 @@ export function leaderNotes(
     }),
     ...(isKeyUsed && recoveryKeyPlaceNote.of('out')),
   };
-  if (held === null || next.terms === undefined || (lineOf(held) === lineOf(next) && !removesMembers))
+  if (
+    held === null ||
+    next.terms === undefined ||
+    (termChainOf(held) === termChainOf(next) && !removesMembers)
+  )
     return ofKey;
   const alarm = store.note(removedLeaderNote);
   const removedLeader = removedLeaderAfter(held, next, {

@@ -4,7 +4,7 @@ import type { GroveFloor, GroveStore } from '../../src/ports/index.ts';
 import {
   beginnersOf,
   canonicalText,
-  compareLines,
+  compareTermChains,
   isUuid,
   readSuccession,
   type TermsPins,
@@ -42,7 +42,7 @@ export function verifyCandidate(
       now: clock.now(),
       steadyNow: reporter.steadyNow(clock.monotonicMs()),
       floorSeq: floor?.seqMax ?? 0,
-      ...(floor?.line === undefined ? {} : { floorLine: floor.line }),
+      ...(floor?.line === undefined ? {} : { floorTermChain: floor.line }),
     };
   };
 }
@@ -60,7 +60,8 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
     return [store.floor(grove_id, beginner), isHeld ? held : null].filter((floor) => floor !== null);
   });
   return (
-    floors.sort((left, right) => compareLines(right.line, left.line) || right.seqMax - left.seqMax)[0] ?? null
+    floors.sort((left, right) => compareTermChains(right.line, left.line) || right.seqMax - left.seqMax)[0] ??
+    null
   );
 }
 

@@ -1,6 +1,6 @@
 /** Finds what a commit replaces: a payload that may have to be reported to the leader, or a whole grove, whose floor is kept. */
 import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
-import { beginnersOf, judgeDescent, lineOf, readSuccession } from '../../src/protocol/index.ts';
+import { beginnersOf, judgeDescent, readSuccession, termChainOf } from '../../src/protocol/index.ts';
 import type { Member, Payload } from '../../src/protocol/types.ts';
 import type { CachedPayload } from './payload-cache.ts';
 
@@ -12,7 +12,7 @@ export function replacedBy(
   how: 'published' | 'patched' | 'whole',
 ): PayloadCommit['replaced'] {
   // The sender of a patch held the same payload, so that sender reports it to the leader if it was replaced.
-  if (how !== 'whole' && lineOf(held.payload) === lineOf(next)) return undefined;
+  if (how !== 'whole' && termChainOf(held.payload) === termChainOf(next)) return undefined;
   // A recovery needs no report: the operator chose the version that it builds on.
   if (how === 'published' && next.terms?.[0].grant !== held.payload.terms?.[0].grant) return undefined;
   const state = judgeDescent(held.payload, held.hash, next);
@@ -39,5 +39,5 @@ export function heldFloor(store: GroveStore): GroveFloor | null {
     succession.ok ? succession.value : {},
   );
   const floor = { groveId, leaderFingerprint: beginner, seqMax: current.seq };
-  return current.line === undefined ? floor : { ...floor, line: current.line };
+  return current.termChain === undefined ? floor : { ...floor, line: current.termChain };
 }

@@ -13,8 +13,8 @@ import {
   createdMs,
   earliest,
   lastShared,
-  lineOf,
   payloadView,
+  termChainOf,
 } from '../../src/protocol/index.ts';
 import type { Payload, VersionId } from '../../src/protocol/types.ts';
 import { storedVersions, storedWithHash } from '../payloads/last-listing.ts';
@@ -41,7 +41,7 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
     const base = named && payloadOf(store, named);
-    return named && base && lineOf(base) === lineOf(replaced) ? [{ named, base }] : [];
+    return named && base && termChainOf(base) === termChainOf(replaced) ? [{ named, base }] : [];
   });
   const shared = resumed?.named ?? earliest(later.map((payload) => lastShared(replaced, payload)));
   if (shared !== null && shared.seq < replaced.seq) return baseByTerms(store, replaced, shared, later);
@@ -85,7 +85,7 @@ function earlierThan(store: GroveStore, seq: number, replaced: Payload): CommonB
 
 /** The leader of both payloads was restored before it published `payload`, or its clock was set back. */
 function isDatedLater(payload: Payload, replaced: Payload): boolean {
-  return lineOf(payload) === lineOf(replaced) && createdMs(payload) > createdMs(replaced);
+  return termChainOf(payload) === termChainOf(replaced) && createdMs(payload) > createdMs(replaced);
 }
 
 /** The restored leader published after the other side had ended. */
@@ -124,7 +124,7 @@ export function oldestFrom(store: GroveStore, seq: number): Payload | null {
 function turnAfter(store: GroveStore, replaced: Payload): Payload | null {
   let turn: Payload | null = null;
   for (const { version, signed } of storedVersions(store)) {
-    if (version.seq <= replaced.seq || version.line === lineOf(replaced)) break;
+    if (version.seq <= replaced.seq || version.termChain === termChainOf(replaced)) break;
     turn = payloadView(signed.payload);
   }
   return turn;

@@ -44,7 +44,7 @@ export interface CandidateVerified {
   /** The highest seq this node held in that grove before it left; 0 when it never did. */
   readonly floorSeq: number;
   /** The terms that `floorSeq` belongs to. */
-  readonly floorLine?: string;
+  readonly floorTermChain?: string;
 }
 
 export interface StoreInput {

@@ -107,8 +107,8 @@ export function noteGreeted(context: LinkFacts, event: PeerGreeted): LinkStep {
   return changing({ links: { ...context.links, [linkId]: greeted } });
 }
 
-function claimOf({ seq, line }: PeerGreeted): Pick<VersionId, 'seq' | 'line'> {
-  return line === undefined ? { seq } : { seq, line };
+function claimOf({ seq, termChain }: PeerGreeted): Pick<VersionId, 'seq' | 'termChain'> {
+  return termChain === undefined ? { seq } : { seq, termChain };
 }
 
 /** Whether the peer is a member or, on a removed node, one of the members that it still dials. Other peers are former members. */
@@ -171,7 +171,7 @@ const goOnAboveMs = 10_000;
 /** Republishes above the version of a member that followed other terms and so has a higher `seq` than the leader. */
 function goOnAbove(
   { input, standing }: LinkFacts,
-  claimed: Pick<VersionId, 'seq' | 'line'>,
+  claimed: Pick<VersionId, 'seq' | 'termChain'>,
   at: string,
 ): LinkEffect[] {
   const { seq } = claimed;

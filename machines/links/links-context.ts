@@ -1,5 +1,5 @@
 /** The context of the links actor, and the type of its steps. The context is plain JSON. */
-import { isLater, isListed, isSameLine } from '../../src/protocol/index.ts';
+import { isLater, isListed, isSameTermChain } from '../../src/protocol/index.ts';
 import type { PeerEntry, RequestActor, VersionId } from '../../src/protocol/types.ts';
 import type { ToDialLoop } from '../dial/dial-events.ts';
 import type { JoinPin, LinkReject, Standing, TrustSet } from '../events.ts';
@@ -23,7 +23,7 @@ export interface LinkRecord {
   /** When the peer's first hello arrived, RFC 3339 UTC. */
   readonly greetedAt: string | null;
   /** The version that the peer's greeting claimed, if it was later than this node's. */
-  readonly ahead?: Pick<VersionId, 'seq' | 'line'>;
+  readonly ahead?: Pick<VersionId, 'seq' | 'termChain'>;
   /** Of a former member: the payload that removed it, if this node has that payload. */
   readonly removal?: VersionId;
   /** The peer's greeting said that the peer may have lost a payload in a crash. */
@@ -160,6 +160,6 @@ export function removalReportersAfter(
     standing?.role === 'leader' &&
     next?.role === 'leader' &&
     standing.groveId === next.groveId &&
-    isSameLine(standing.version, next.version);
+    isSameTermChain(standing.version, next.version);
   return goesOnLeading ? revocationReporters.filter((reporter) => isListed(next.members, reporter)) : [];
 }

@@ -66,8 +66,12 @@ function refuseOurselves({ linkId, fingerprint, boot }: PeerContext, { nonce, at
 
 /** The first hello completes the greeting. */
 export function greet({ linkId, fingerprint }: PeerContext, { at, ...hello }: HelloEvent): PeerStep {
-  const { nonce: boot, our_seq: seq, line, recovering } = hello;
-  const claimed = { seq, ...(line === undefined ? {} : { line }), ...(recovering ? { recovering } : {}) };
+  const { nonce: boot, our_seq: seq, line: termChain, recovering } = hello;
+  const claimed = {
+    seq,
+    ...(termChain === undefined ? {} : { termChain }),
+    ...(recovering ? { recovering } : {}),
+  };
   return {
     changes: { hello },
     effects: [

@@ -9,7 +9,7 @@ export interface PublisherInput {
   readonly ownFingerprint: string;
 }
 
-export type Claimed = Pick<VersionId, 'seq' | 'line'>;
+export type Claimed = Pick<VersionId, 'seq' | 'termChain'>;
 
 export interface PublisherContext {
   ownFingerprint: string;

@@ -110,7 +110,7 @@ function refusedOf({ requestId, actor }: Requester, refusal: Refusal): Publisher
   return { type: 'publish.refused', requestId, actor, refusal };
 }
 
-function newerOf(known: Claimed | null, { seq, line }: MemberHeard): Claimed {
-  const heard = line === undefined ? { seq } : { seq, line };
+function newerOf(known: Claimed | null, { seq, termChain }: MemberHeard): Claimed {
+  const heard = termChain === undefined ? { seq } : { seq, termChain };
   return known !== null && !isLater({ hash: '', ...heard }, { hash: '', ...known }) ? known : heard;
 }

@@ -4,7 +4,7 @@
  */
 
 import type { GroveStore, SetAsideHead, StoredVersion, VersionHead } from '../ports/index.ts';
-import { compareLines, parseTimestamp } from '../protocol/index.ts';
+import { compareTermChains, parseTimestamp } from '../protocol/index.ts';
 import type { Member } from '../protocol/types.ts';
 import type { HistoryEntry } from './results.ts';
 
@@ -91,7 +91,7 @@ export function setAsideEntry(
 function versionBelow(store: GroveStore, { version }: StoredVersion): StoredVersion | null {
   const before = (beforeSeq: number) => store.history({ limit: 1, beforeSeq })[0] ?? null;
   let below = before(version.seq);
-  while (below !== null && compareLines(below.version.line, version.line) > 0)
+  while (below !== null && compareTermChains(below.version.termChain, version.termChain) > 0)
     below = before(below.version.seq);
   return below;
 }

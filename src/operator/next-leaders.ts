@@ -1,7 +1,7 @@
 /** Who could lead next: the keys that can still take the grove, and whether a candidate is heard. */
 import { delay } from '../../actors/index.ts';
 import type { GroveStore } from '../ports/index.ts';
-import { type GrantedLine, grantedLines, leadingRights, payloadView } from '../protocol/index.ts';
+import { type GrantedTermChain, grantedTermChains, leadingRights, payloadView } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
 import { currentPayload, knownAddresses, knownReports } from './grove-view.ts';
 import type { NodeView } from './node-view.ts';
@@ -12,7 +12,9 @@ export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
   const payload = currentPayload(parts);
   if (payload?.terms === undefined) return [];
   const rows = parts.store.leadingKeys();
-  const remembered = rows.flatMap(({ fingerprint, line }) => (line === null ? [] : [{ fingerprint, line }]));
+  const remembered = rows.flatMap(({ fingerprint, termChain }) =>
+    termChain === null ? [] : [{ fingerprint, termChain }],
+  );
   const rights = leadingRights(payload, [...remembered, ...grantsInHistory(parts.store, payload)]);
   return [...rights].map(([fingerprint, why]) => {
     const member = payload.members.find(({ fp }) => fp === fingerprint);
@@ -24,15 +26,15 @@ export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
 }
 
 /** Reading old payloads takes time, and their grants are the same until the next payload. */
-const grantsBefore = new WeakMap<Payload, readonly GrantedLine[]>();
+const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
 
 /** The grants of the payloads that the terms went on from. An earlier program did not note them when a term ended. */
-function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedLine[] {
+function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
   const grants =
     grantsBefore.get(payload) ??
     (payload.terms ?? []).slice(1).flatMap(({ after }) => {
       const base = after === undefined ? null : store.payloadAt(after.seq);
-      return base === null ? [] : grantedLines(payloadView(base.signed.payload));
+      return base === null ? [] : grantedTermChains(payloadView(base.signed.payload));
     });
   grantsBefore.set(payload, grants);
   return grants;

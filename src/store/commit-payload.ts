@@ -2,7 +2,7 @@
 
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';
-import { assert, isLater, isSameLine } from '../protocol/index.ts';
+import { assert, isLater, isSameTermChain } from '../protocol/index.ts';
 import type { Member } from '../protocol/types.ts';
 import type { AuditTable } from './audit.ts';
 import type { Connection } from './database.ts';
@@ -71,10 +71,10 @@ export function writePayload(
     if (commit.leaves !== undefined) forgetGrove(tables, commit.leaves);
     const current = tables.membership.current();
     assertGoesForward(current, commit);
-    if (current !== null && !isSameLine(current, commit.version))
+    if (current !== null && !isSameTermChain(current, commit.version))
       tables.leadingKeys.remember(tables.history.payloadAt(current.seq));
     // g[impl store.set-aside]
-    if (current !== null && !isSameLine(current, commit.version))
+    if (current !== null && !isSameTermChain(current, commit.version))
       tables.history.endTerm(commit.sharedUpTo ?? current.seq, commit.version.seq);
     tables.membership.put(commit, cell, signature);
     tables.history.keep(commit, cell, signature);
@@ -170,10 +170,10 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.listed.members = null;
   const current = tables.membership.current();
   if (current !== null) {
-    const { seq, line } = current;
+    const { seq, termChain } = current;
     assert(floor.groveId === current.groveId, 'the floor is that of the grove to leave');
     assert(
-      line !== undefined || floor.leaderFingerprint === current.leaderFingerprint,
+      termChain !== undefined || floor.leaderFingerprint === current.leaderFingerprint,
       'the floor names the founder of the grove',
     );
     const { groveId, leaderFingerprint } = floor;
@@ -181,7 +181,7 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
       groveId,
       leaderFingerprint,
       seqMax: seq,
-      ...(line === undefined ? {} : { line }),
+      ...(termChain === undefined ? {} : { line: termChain }),
     });
   }
   tables.floors.keep(floor);
@@ -222,7 +222,7 @@ function assertGoesForward(current: CurrentVersion | null, commit: PayloadCommit
   assert(Number.isSafeInteger(commit.version.seq) && commit.version.seq >= 1, 'a seq is 1 … 2^53-1');
   if (current === null) return;
   assert(commit.groveId === current.groveId, 'a node is in one grove: leave it before joining another');
-  const isOfTerm = isSameLine(commit.version, current);
+  const isOfTerm = isSameTermChain(commit.version, current);
   assert(
     !isOfTerm || commit.leaderFingerprint === current.leaderFingerprint,
     'a leader changes with the terms only',

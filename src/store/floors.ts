@@ -44,15 +44,15 @@ export function floorsTable(connection: Connection): FloorsTable {
     },
     // g[impl store.floor]
     keep: (left) => {
-      const { groveId, leaderFingerprint, seqMax, line } = left;
+      const { groveId, leaderFingerprint, seqMax, line: termChain } = left;
       const kept = floor(groveId, leaderFingerprint);
       if (kept !== null && !isLater(versionOfFloor(left), versionOfFloor(kept))) return;
-      upsert.run(uuidToBytes(groveId), leaderFingerprint, seqMax, line ?? null);
+      upsert.run(uuidToBytes(groveId), leaderFingerprint, seqMax, termChain ?? null);
       prune.run();
     },
   };
 }
 
-function versionOfFloor({ seqMax, line }: GroveFloor): VersionId {
-  return versionFrom(line ?? null, seqMax, '');
+function versionOfFloor({ seqMax, line: termChain }: GroveFloor): VersionId {
+  return versionFrom(termChain ?? null, seqMax, '');
 }

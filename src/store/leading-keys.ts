@@ -1,6 +1,6 @@
 /** `grove_leading_keys`: leaders and standbys of terms that have ended. The history forgets them, but their keys may still lead. */
 import type { GroveStore, LeadingKeyRow, StoredVersion } from '../ports/store.ts';
-import { compareLines, grantedLines, parseLine, payloadView } from '../protocol/index.ts';
+import { compareTermChains, grantedTermChains, parseTermChain, payloadView } from '../protocol/index.ts';
 import type { Connection } from './database.ts';
 import { type Writes, write } from './write-needs.ts';
 
@@ -8,7 +8,7 @@ import { type Writes, write } from './write-needs.ts';
 const leadingKeysMax = 512;
 
 export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Writes<'markDestroyed'> {
-  /** Keeps the leader and the standbys of the last payload of a line; null: that payload is damaged. */
+  /** Keeps the leader and the standbys of the last payload of a term chain; null: that payload is damaged. */
   remember(last: StoredVersion | null): void;
   /** A key that is removed again was in use after the operator had called it destroyed. */
   forgetDestroyed(fingerprints: readonly string[]): void;
@@ -17,7 +17,7 @@ export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Write
 
 export function leadingKeysTable(connection: Connection): LeadingKeysTable {
   const select = connection.prepare<Omit<LeadingKeyRow, 'isDestroyed'> & { readonly isDestroyed: number }>(
-    'SELECT fingerprint, label, line, is_destroyed AS isDestroyed FROM grove_leading_keys',
+    'SELECT fingerprint, label, line AS termChain, is_destroyed AS isDestroyed FROM grove_leading_keys',
   );
   const replace = connection.prepare(
     'INSERT OR REPLACE INTO grove_leading_keys (fingerprint, label, line, is_destroyed) VALUES (?, ?, ?, 0)',
@@ -42,13 +42,13 @@ export function leadingKeysTable(connection: Connection): LeadingKeysTable {
     remember: (last) => {
       if (last === null) return;
       const payload = payloadView(last.signed.payload);
-      const known = new Map(select.all().map(({ fingerprint, line }) => [fingerprint, line]));
-      for (const { fingerprint, line } of [
-        { fingerprint: payload.leader_fp, line: null },
-        ...grantedLines(payload),
+      const known = new Map(select.all().map(({ fingerprint, termChain }) => [fingerprint, termChain]));
+      for (const { fingerprint, termChain } of [
+        { fingerprint: payload.leader_fp, termChain: null },
+        ...grantedTermChains(payload),
       ]) {
         const label = payload.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
-        replace.run(fingerprint, label, betterLine(known.get(fingerprint) ?? null, line));
+        replace.run(fingerprint, label, betterTermChain(known.get(fingerprint) ?? null, termChain));
       }
       prune.run();
     },
@@ -61,7 +61,9 @@ export function leadingKeysTable(connection: Connection): LeadingKeysTable {
   };
 }
 
-function betterLine(...lines: readonly (string | null)[]): string | null {
-  const valid = lines.flatMap((line) => (line === null || parseLine(line) === null ? [] : [line]));
-  return valid.toSorted(compareLines).at(-1) ?? null;
+function betterTermChain(...termChains: readonly (string | null)[]): string | null {
+  const valid = termChains.flatMap((termChain) =>
+    termChain === null || parseTermChain(termChain) === null ? [] : [termChain],
+  );
+  return valid.toSorted(compareTermChains).at(-1) ?? null;
 }

@@ -192,11 +192,15 @@ function membershipDetails(connection: Connection): {
     put: ({ leaderKey, revokesUs, version }) => {
       // g[impl store.revoked]
       const revokedAtSeq = revokesUs ? version.seq : null;
-      const line = version.line ?? null;
-      if (written?.leaderKey === leaderKey && written.revokedAtSeq === revokedAtSeq && written.line === line)
+      const termChain = version.termChain ?? null;
+      if (
+        written?.leaderKey === leaderKey &&
+        written.revokedAtSeq === revokedAtSeq &&
+        written.line === termChain
+      )
         return;
-      upsert.run({ leaderKey: hexToBytes(leaderKey, 32), revokedAtSeq, line });
-      written = { leaderKey, revokedAtSeq, line };
+      upsert.run({ leaderKey: hexToBytes(leaderKey, 32), revokedAtSeq, line: termChain });
+      written = { leaderKey, revokedAtSeq, line: termChain };
     },
     reread: () => {
       written = null;

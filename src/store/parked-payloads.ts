@@ -63,17 +63,25 @@ export function parkedPayloadsTable(connection: Connection, damage: DamageReport
           parkedAt: row.parked_at,
         }),
       ),
-    park: write('plain', ({ hash, seq, line = null, signed, reason, peerFingerprint, parkedAt }) => {
+    park: write('plain', ({ hash, seq, termChain = null, signed, reason, peerFingerprint, parkedAt }) => {
       isEmpty = false;
       connection.write(() => {
-        insert.run({ hash, seq, line, ...signedToColumns(signed), reason, peerFingerprint, parkedAt });
+        insert.run({
+          hash,
+          seq,
+          line: termChain,
+          ...signedToColumns(signed),
+          reason,
+          peerFingerprint,
+          parkedAt,
+        });
         prune.run();
       });
     }),
     forgetOvertaken: (applied) => {
       if (isEmpty) return;
-      for (const { hash, seq, line } of selectVersions.all()) {
-        if (hash === applied.hash || isLater(applied, versionFrom(line, seq, hash))) remove.run(hash);
+      for (const { hash, seq, line: termChain } of selectVersions.all()) {
+        if (hash === applied.hash || isLater(applied, versionFrom(termChain, seq, hash))) remove.run(hash);
       }
       isEmpty = any.get() === undefined;
     },

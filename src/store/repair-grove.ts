@@ -10,7 +10,7 @@ import {
   fingerprintOfKey,
   isLater,
   paramRows,
-  parseLine,
+  parseTermChain,
   payloadView,
   seqJumpMax,
   usesLevels,
@@ -113,7 +113,7 @@ function agrees(stored: CurrentVersion, payload: Payload, version: VersionId): b
     payload.grove_id === stored.groveId &&
     payload.leader_fp === stored.leaderFingerprint &&
     payload.seq === stored.seq &&
-    version.line === stored.line
+    version.termChain === stored.termChain
   );
 }
 
@@ -129,9 +129,9 @@ function isProjected(rows: readonly Param[], params: readonly Param[]): boolean 
 }
 
 /** The version that was in force and is damaged; null when the stored sequence number is damaged as well. */
-function lostVersion({ seq, line }: CurrentVersion, base: VersionId): VersionId | null {
-  if (parseLine(line) === null) return null;
-  const lost: VersionId = line === undefined ? { seq, hash: '' } : { seq, hash: '', line };
+function lostVersion({ seq, termChain }: CurrentVersion, base: VersionId): VersionId | null {
+  if (parseTermChain(termChain) === null) return null;
+  const lost: VersionId = termChain === undefined ? { seq, hash: '' } : { seq, hash: '', termChain };
   return isLater(lost, base) && seq - base.seq <= seqJumpMax ? lost : null;
 }
 
@@ -162,10 +162,10 @@ function commitOf(
 }
 
 /** As a floor, so that this node, if it leads, does not sign the number again. */
-function keepLostNumber(tables: GroveTables, payload: Payload, { seq, line }: VersionId): void {
+function keepLostNumber(tables: GroveTables, payload: Payload, { seq, termChain }: VersionId): void {
   const [beginner = payload.leader_fp] = beginnersOf(payload.leader_fp, payload);
   const floor = { groveId: payload.grove_id, leaderFingerprint: beginner, seqMax: seq };
-  tables.floors.keep(line === undefined ? floor : { ...floor, line });
+  tables.floors.keep(termChain === undefined ? floor : { ...floor, line: termChain });
 }
 
 function nothingAuthentic(path: string): StoreError {

@@ -143,7 +143,7 @@ describe('a recovery', () => {
     await old.stop();
     const thief = new HandMadePeer(grove, 1);
     thief.dial(next);
-    thief.hello(next, { protocol_version: 2, line: next.context.standing?.version.line ?? '' });
+    thief.hello(next, { protocol_version: 2, line: next.context.standing?.version.termChain ?? '' });
     const params = [{ name: 'odd', kind: 'hologram', value: '' }];
     thief.say(forged(next, { seq: next.seq + 1, odd: true, params, secrets: [{ name: 'x' }] }).message);
     expect(next.param('odd')).toBe('');

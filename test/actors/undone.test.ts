@@ -517,7 +517,7 @@ it('only the leader can settle a claim', async () => {
   const { member, leader, lost } = await afterBlindTakeOver();
   const returned = new HandMadePeer(grove, 9);
   returned.dial(member);
-  returned.hello(member, { protocol_version: 2, line: member.context.standing?.version.line ?? '' });
+  returned.hello(member, { protocol_version: 2, line: member.context.standing?.version.termChain ?? '' });
   const settled = { type: 'replaced', step: 'settled', ...lost, left_out: true };
   returned.say({ ...settled, signature: signerOf(9).sign(Buffer.from('settled')) });
   expect(returned.end).toBeNull();

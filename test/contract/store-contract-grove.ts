@@ -103,9 +103,9 @@ export function payloads(store: () => DeployStore): void {
   it("keeps payloads that a new leader's history leaves out separately, each with its own leader's key", () => {
     for (const seq of [4, 5, 6]) store().commitPayload(payloadCommit(seq));
     const [next, key] = [fingerprint(2), '5c'.repeat(32)];
-    const line = `/1.1.${next}/1`;
+    const termChain = `/1.1.${next}/1`;
     const taken = payloadCommit(5, { params: [text('greeting', 'hi')] });
-    const version = { ...taken.version, line };
+    const version = { ...taken.version, termChain };
     const another = { leaderFingerprint: next, leaderKey: key, version, sharedUpTo: 4 };
     expect(() => store().commitPayload({ ...taken, leaderFingerprint: next })).toThrow();
     store().commitPayload({ ...taken, ...another });
@@ -131,7 +131,7 @@ export function payloads(store: () => DeployStore): void {
     );
     for (let seq = 1; seq <= 11; seq += 1) store().commitPayload(payloadCommit(seq, { params }));
     const taken = payloadCommit(2);
-    const version = { ...taken.version, line: `/1.1.${fingerprint(2)}/1` };
+    const version = { ...taken.version, termChain: `/1.1.${fingerprint(2)}/1` };
     store().commitPayload({ ...taken, leaderFingerprint: fingerprint(2), version, sharedUpTo: 1 });
     expect(store().setAsideHeads()).toHaveLength(10);
   });

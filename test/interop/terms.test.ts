@@ -11,11 +11,11 @@ import {
   chainHash,
   decodeHex,
   type FirstTerm,
-  lineOf,
   type NextTerm,
   signGrant,
   signRecovery,
   spkiOfKey,
+  termChainOf,
   verifyTerms,
 } from '../../src/protocol/index.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
@@ -91,7 +91,7 @@ describe('grants of terms', () => {
   // g[verify terms.who-may-sign]
   it('prove a chain from the founder alone, and no other chain', () => {
     const pins = { founder: founder.fingerprint, recoveryKey: null };
-    expect(lineOf({ terms })).toBe(vectors.line);
+    expect(termChainOf({ terms })).toBe(vectors.line);
     expect(verifyTerms(groveId, terms, pins, founder.verify)).toBe(true);
     expect(verifyTerms(groveId, terms, { ...pins, founder: second.fingerprint }, founder.verify)).toBe(false);
     const [first, ...others] = terms;
@@ -106,7 +106,7 @@ describe('grants of terms', () => {
     const wanted = { groveId, recovery: 0, leaderFingerprint: rescued.fingerprint };
     const grant = signRecovery(wanted, createPureSigner(seeds.recovery));
     expect(grant).toBe(recovery.grant);
-    expect(lineOf({ terms: recovery.terms })).toBe(recovery.line);
+    expect(termChainOf({ terms: recovery.terms })).toBe(recovery.line);
     const pins = { founder: founder.fingerprint, recoveryKey: recovery.key };
     expect(verifyTerms(groveId, recovery.terms, pins, founder.verify)).toBe(true);
     expect(verifyTerms(groveId, recovery.terms, { ...pins, recoveryKey: null }, founder.verify)).toBe(false);

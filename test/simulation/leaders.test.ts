@@ -7,8 +7,8 @@ import type * as PayloadOrder from '../../src/protocol/payload/payload-order.ts'
 import type { VersionId } from '../../src/protocol/types.ts';
 import type { World } from '../../src/simulation/world/world.ts';
 
-type CompareLines = typeof PayloadOrder.compareLines;
-const planted = { order: null as ((real: CompareLines) => CompareLines) | null };
+type CompareTermChains = typeof PayloadOrder.compareTermChains;
+const planted = { order: null as ((real: CompareTermChains) => CompareTermChains) | null };
 const orderModule = '../../src/protocol/payload/payload-order.ts';
 
 let scenarioNamed: typeof import('../../src/simulation/scenarios/index.ts').scenarioNamed;
@@ -19,14 +19,15 @@ beforeAll(async () => {
   vi.resetModules();
   vi.doMock(orderModule, async (original) => {
     const real = await original<typeof PayloadOrder>();
-    const compareLines: CompareLines = (left, right) =>
-      (planted.order === null ? real.compareLines : planted.order(real.compareLines))(left, right);
-    const isSameLine = (left: VersionId, right: VersionId) => compareLines(left.line, right.line) === 0;
+    const compareTermChains: CompareTermChains = (left, right) =>
+      (planted.order === null ? real.compareTermChains : planted.order(real.compareTermChains))(left, right);
+    const isSameTermChain = (left: VersionId, right: VersionId) =>
+      compareTermChains(left.termChain, right.termChain) === 0;
     const isLater = (left: VersionId, right: VersionId) => {
-      const byTerms = compareLines(left.line, right.line);
+      const byTerms = compareTermChains(left.termChain, right.termChain);
       return byTerms === 0 ? left.seq > right.seq : byTerms > 0;
     };
-    return { ...real, compareLines, isSameLine, isLater };
+    return { ...real, compareTermChains, isSameTermChain, isLater };
   });
   ({ scenarioNamed } = await import('../../src/simulation/scenarios/index.ts'));
   ({ playScenario } = await import('../../src/simulation/scenarios/play-scenario.ts'));

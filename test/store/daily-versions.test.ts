@@ -39,7 +39,7 @@ it('keeps the first of each day when the whole history is set aside', () => {
   receive(1, 5);
   receive(2, 300);
   const next = payloadCommit(seq + 1, {}, { sharedUpTo: 0 });
-  store.commitPayload({ ...next, version: { ...next.version, line: `/1.1.${fingerprint(2)}/1` } });
+  store.commitPayload({ ...next, version: { ...next.version, termChain: `/1.1.${fingerprint(2)}/1` } });
   expect([1, 2, 6, 7].map((kept) => store.setAsideAt(kept)?.version.seq)).toEqual([
     1,
     undefined,

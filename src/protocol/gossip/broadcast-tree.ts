@@ -24,7 +24,7 @@ import { backOffMs } from '../back-off.ts';
 import { leaderLinksMax } from '../dialling/dial-limits.ts';
 import { announcersMax, refusedPayloadsMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
-import { isLater, isSameLine } from '../payload/payload-order.ts';
+import { isLater, isSameTermChain } from '../payload/payload-order.ts';
 import type { HelloMessage, PushMode, VersionId, Writable } from '../types.ts';
 import { type Claim, helloFrom } from '../wire/hello-from.ts';
 
@@ -987,7 +987,7 @@ export function isStaying({ boot, retiring }: TreeLink): boolean {
 /** A member sent the leader its own payload. The leader stores it first, and the next round of announcements sends it. */
 function isTakenBack({ claim, fingerprint }: TreeState, event: PayloadVerified): boolean {
   if (claim?.role !== 'leader' || event.fingerprint === fingerprint) return false;
-  return isSameLine(event.offer.version, claim.version);
+  return isSameTermChain(event.offer.version, claim.version);
 }
 
 /** The peer has greeted, and the payload does not remove it. */
@@ -1025,6 +1025,6 @@ function newerOf(newest: VersionId | null, { version }: Announcer): VersionId {
 }
 
 /** The version that a hello claims. */
-function claimOf({ our_seq: seq, our_payload_hash: hash, line }: HelloMessage): VersionId {
-  return line === undefined ? { seq, hash } : { seq, hash, line };
+function claimOf({ our_seq: seq, our_payload_hash: hash, line: termChain }: HelloMessage): VersionId {
+  return termChain === undefined ? { seq, hash } : { seq, hash, termChain };
 }

@@ -1,5 +1,7 @@
 /** The part of a member's record that leads back into its grove. */
 
+import type { VersionId } from '../types.ts';
+
 /** How a node finds its grove without a payload: what an invite has, with current addresses. */
 export interface RejoinRoute {
   readonly groveId: string;
@@ -10,7 +12,7 @@ export interface RejoinRoute {
   readonly recoveryKey: string | null;
   /** Who began the grove, as in `GroveFloor`. */
   readonly beginner: string;
-  /** The newest version that the node has stored. */
+  /** The newest version that the node has stored. `line` is the stored name of its term chain. */
   readonly confirmed: { readonly seq: number; readonly line?: string; readonly createdAt: string };
   /** Best first. */
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
@@ -20,4 +22,9 @@ export interface RejoinRoute {
   readonly hasPeers?: boolean;
   /** After a restore: the version of the backup. */
   readonly backupSeq?: number;
+}
+
+/** The confirmed version, for comparisons by `isLater`. Its hash is not stored. */
+export function confirmedVersion({ confirmed: { seq, line } }: RejoinRoute): VersionId {
+  return line === undefined ? { seq, hash: '' } : { seq, hash: '', termChain: line };
 }

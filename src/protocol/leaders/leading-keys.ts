@@ -4,29 +4,34 @@
  */
 import { assert } from '../assert.ts';
 import { fingerprintOfKey } from '../crypto/keys.ts';
-import { compareLines, formatLine, type Line, parseLine } from '../payload/payload-order.ts';
+import {
+  compareTermChains,
+  formatTermChain,
+  parseTermChain,
+  type TermChain,
+} from '../payload/payload-order.ts';
 import type { Payload, Succession } from '../types.ts';
-import { lineOf } from './terms.ts';
+import { termChainOf } from './terms.ts';
 
-/** A standby, and the line that it begins when it takes over with its grant. */
-export interface GrantedLine {
+/** A standby, and the term chain that it begins when it takes over with its grant. */
+export interface GrantedTermChain {
   readonly fingerprint: string;
-  readonly line: string;
+  readonly termChain: string;
 }
 
 type LeadingRight = 'former-leader' | 'earlier-grant';
 
-export function grantedLines(succession: Succession): readonly GrantedLine[] {
-  const line = parseLine(lineOf(succession));
-  assert(line !== null, 'a stored payload has a line');
+export function grantedTermChains(succession: Succession): readonly GrantedTermChain[] {
+  const termChain = parseTermChain(termChainOf(succession));
+  assert(termChain !== null, 'a stored payload has a term chain');
   const begun = { issue: 1, successor: null };
   return (succession.standby ?? []).map(({ rank, leader_fp: fingerprint, recovery }) => {
     const granting = { issue: succession.issue ?? 1, successor: { rank, fingerprint } };
-    const next: Line =
+    const next: TermChain =
       recovery === undefined
-        ? { recovery: line.recovery, steps: [...line.steps.slice(0, -1), granting, begun] }
+        ? { recovery: termChain.recovery, steps: [...termChain.steps.slice(0, -1), granting, begun] }
         : { recovery: { number: recovery, fingerprint }, steps: [begun] };
-    return { fingerprint, line: formatLine(next) ?? '' };
+    return { fingerprint, termChain: formatTermChain(next) ?? '' };
   });
 }
 
@@ -34,13 +39,14 @@ export function grantedLines(succession: Succession): readonly GrantedLine[] {
 /** By fingerprint. `earlier`: grants of the terms before this payload's. */
 export function leadingRights(
   payload: Payload,
-  earlier: readonly GrantedLine[],
+  earlier: readonly GrantedTermChain[],
 ): ReadonlyMap<string, LeadingRight> {
-  const line = lineOf(payload);
+  const termChain = termChainOf(payload);
   const rights = new Map<string, LeadingRight>();
   for (const grant of earlier) {
-    // A grant in a full chain begins no valid line.
-    const wins = parseLine(grant.line) !== null && compareLines(grant.line, line) > 0;
+    // A grant in a full chain begins no valid term chain.
+    const wins =
+      parseTermChain(grant.termChain) !== null && compareTermChains(grant.termChain, termChain) > 0;
     if (wins) rights.set(grant.fingerprint, 'earlier-grant');
   }
   for (const { leader_key } of payload.terms ?? []) rights.set(fingerprintOfKey(leader_key), 'former-leader');

@@ -13,7 +13,7 @@ import type { AbortReason, Json, Payload, Succession, VersionId, VersionMessage 
 import { otherReason } from '../wire/abort-reasons.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
 import { abortReasonOf, describePayloadRefusal, isSeq, validatePayload } from './payload.ts';
-import { isLater, isSameLine } from './payload-order.ts';
+import { isLater, isSameTermChain } from './payload-order.ts';
 
 /** The payload this node holds and the leader it follows. While joining, seq is 0 and the hash is empty. */
 export interface Holding {
@@ -92,7 +92,7 @@ export function judgeCandidate(holding: Holding, message: VersionMessage): Candi
   if (
     seq === holding.version.seq &&
     message.signature === holding.signature &&
-    isSameLine(holding.version, candidate)
+    isSameTermChain(holding.version, candidate)
   )
     return { kind: 'duplicate', seq };
   // g[impl terms.recovery-key]
@@ -169,7 +169,7 @@ export interface JudgeOptions {
   /** The newest seq this node held of the grove it joins again; 0 when it held none. */
   readonly floorSeq?: number;
   /** The terms it belonged to. */
-  readonly floorLine?: string | undefined;
+  readonly floorTermChain?: string | undefined;
   /** The operator accepts less than that. */
   readonly acceptRollback?: boolean;
   /** The operator accepted this payload despite its jump of the number. */
@@ -246,9 +246,13 @@ function judgeNewer(holding: Holding, judged: Judged, options: JudgeOptions): Ve
  * rollback.
  */
 function judgeJoin(judged: Judged, options: JudgeOptions): VerifiedVerdict {
-  const { floorSeq = 0, floorLine, acceptRollback } = options;
+  const { floorSeq = 0, floorTermChain, acceptRollback } = options;
   if (judged.revokesUs) return { kind: 'not-listed', ...judged };
-  const floor = { seq: floorSeq, hash: '', ...(floorLine === undefined ? {} : { line: floorLine }) };
+  const floor = {
+    seq: floorSeq,
+    hash: '',
+    ...(floorTermChain === undefined ? {} : { termChain: floorTermChain }),
+  };
   if (floorSeq > 0 && isLater(floor, judged.version) && acceptRollback !== true)
     return { kind: 'below-floor', floorSeq, ...judged };
   return { kind: 'apply', ...judged };

@@ -2,45 +2,45 @@
  * The order of payloads, shared by candidates, hellos, the store, parked payloads, floors and revocations. It is
  * total and does not depend on the order of arrival, so all nodes end with the same payload.
  *
- * The leaders' terms count before the number. The **line** of a payload describes them as text: the start of the
+ * The leaders' terms count before the number. The **term chain** of a payload describes them as text: the start of the
  * chain, one part for each change of leaders, and the issue of the present leader's grants. For example,
  * `3.<fingerprint>/1.2.<fingerprint>/4` means recovery 3, a takeover by the standby with rank 2 under grants of
- * issue 1, and a leader whose grants have issue 4. Payloads of the founder have no line until a grant is withdrawn.
+ * issue 1, and a leader whose grants have issue 4. Payloads of the founder have no term chain until a grant is withdrawn.
  */
 import { assert } from '../assert.ts';
 import { integerMax, termsMax } from '../limits.ts';
 import type { VersionId } from '../types.ts';
 
 /** One leader of the chain: the issue of its grants, and who followed it. */
-export interface LineStep {
+export interface TermChainStep {
   readonly issue: number;
   readonly successor: { readonly rank: number; readonly fingerprint: string } | null;
 }
 
-export interface Line {
+export interface TermChain {
   /** Null when the founder began the chain. */
   readonly recovery: { readonly number: number; readonly fingerprint: string } | null;
   /** The chain's steps, at least one. Every step except the last names its successor. */
-  readonly steps: readonly LineStep[];
+  readonly steps: readonly TermChainStep[];
 }
 
 /** Whether `left` has a later term, or the same term and a higher number. False for both payloads of a fork. */
 export function isLater(left: VersionId, right: VersionId): boolean {
-  const byTerms = left.line === right.line ? 0 : compareLines(left.line, right.line);
+  const byTerms = left.termChain === right.termChain ? 0 : compareTermChains(left.termChain, right.termChain);
   return byTerms === 0 ? left.seq > right.seq : byTerms > 0;
 }
 
 /** The same terms, maybe under different numbers. */
-export function isSameLine(left: VersionId, right: VersionId): boolean {
-  return left.line === right.line || compareLines(left.line, right.line) === 0;
+export function isSameTermChain(left: VersionId, right: VersionId): boolean {
+  return left.termChain === right.termChain || compareTermChains(left.termChain, right.termChain) === 0;
 }
 
 // g[impl terms.order]
 /** Positive when `left` has the later terms, negative when `right` has, zero for the same terms. */
-export function compareLines(left: string | undefined, right: string | undefined): number {
-  const one = parseLine(left);
-  const other = parseLine(right);
-  assert(one !== null && other !== null, 'a line is checked before it is compared');
+export function compareTermChains(left: string | undefined, right: string | undefined): number {
+  const one = parseTermChain(left);
+  const other = parseTermChain(right);
+  assert(one !== null && other !== null, 'a term chain is checked before it is compared');
   const byRecovery = (one.recovery?.number ?? -1) - (other.recovery?.number ?? -1);
   if (byRecovery !== 0) return byRecovery;
   const byBeginner = smallerWins(one.recovery?.fingerprint, other.recovery?.fingerprint);
@@ -55,7 +55,7 @@ export function compareLines(left: string | undefined, right: string | undefined
   return 0;
 }
 
-function compareSteps(one: LineStep, other: LineStep): number {
+function compareSteps(one: TermChainStep, other: TermChainStep): number {
   if (one.issue !== other.issue) return one.issue - other.issue;
   if (one.successor === null || other.successor === null)
     return Number(one.successor !== null) - Number(other.successor !== null);
@@ -68,10 +68,10 @@ function smallerWins(one = '', other = ''): number {
   return one < other ? 1 : -1;
 }
 
-const foundersLine: Line = { recovery: null, steps: [{ issue: 1, successor: null }] };
+const foundersTermChain: TermChain = { recovery: null, steps: [{ issue: 1, successor: null }] };
 
-/** The line as text; undefined for a grove without changes of leaders. */
-export function formatLine({ recovery, steps }: Line): string | undefined {
+/** The term chain as text; undefined for a grove without changes of leaders. */
+export function formatTermChain({ recovery, steps }: TermChain): string | undefined {
   if (recovery === null && steps.length === 1 && steps[0]?.issue === 1) return undefined;
   const head = recovery === null ? '' : `${recovery.number}.${recovery.fingerprint}`;
   const parts = steps.map(({ issue, successor }) =>
@@ -85,18 +85,18 @@ const headPattern = new RegExp(`^(?:(${numberPattern})\\.([0-9a-f]{64}))?$`);
 const stepPattern = new RegExp(`^(${numberPattern})\\.(${numberPattern})\\.([0-9a-f]{64})$`);
 const lastPattern = new RegExp(`^${numberPattern}$`);
 /** Every number with its dots and slash, and a fingerprint. */
-export const lineCharactersMax = 64 + 18 + termsMax * (64 + 2 * 17 + 1);
+export const termChainCharactersMax = 64 + 18 + termsMax * (64 + 2 * 17 + 1);
 
-/** Reads a line, also one from a peer. Null when it is none. */
-export function parseLine(text: string | undefined): Line | null {
-  if (text === undefined) return foundersLine;
-  if (text.length > lineCharactersMax) return null;
+/** Reads a term chain, also one from a peer. Null when it is none. */
+export function parseTermChain(text: string | undefined): TermChain | null {
+  if (text === undefined) return foundersTermChain;
+  if (text.length > termChainCharactersMax) return null;
   const [head = '', ...parts] = text.split('/');
   const last = parts.pop();
   const began = headPattern.exec(head);
   if (began === null || last === undefined || !lastPattern.test(last) || parts.length >= termsMax)
     return null;
-  const steps: LineStep[] = [];
+  const steps: TermChainStep[] = [];
   for (const part of parts) {
     const [, issue, rank, fingerprint] = stepPattern.exec(part) ?? [];
     if (issue === undefined || rank === undefined || fingerprint === undefined) return null;

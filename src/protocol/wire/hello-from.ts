@@ -42,7 +42,7 @@ export function helloFrom(
     reports: true,
     large: true,
   };
-  if (claim?.version.line !== undefined) hello.line = claim.version.line;
+  if (claim?.version.termChain !== undefined) hello.line = claim.version.termChain;
   if (patches && claim?.leaderKey != null) hello.patches = true;
   // g[impl gossip.recovering]
   if (self.isRecovering === true && claim?.role === 'follower') hello.recovering = true;

@@ -59,6 +59,6 @@ export function judgeHello(
   return { kind: 'accept' };
 }
 
-function versionOf({ our_seq: seq, line }: Pick<HelloMessage, 'our_seq' | 'line'>): VersionId {
-  return line === undefined ? { seq, hash: '' } : { seq, hash: '', line };
+function versionOf({ our_seq: seq, line: termChain }: Pick<HelloMessage, 'our_seq' | 'line'>): VersionId {
+  return termChain === undefined ? { seq, hash: '' } : { seq, hash: '', termChain };
 }

@@ -45,7 +45,7 @@ function claim(node: SimulatedNode, message: GroveMessage): string | null {
   if (message.type !== 'hello' || message.our_seq === 0) return null;
   const { onDisk } = node;
   const { our_seq: seq, our_payload_hash: hash } = message;
-  const claimed = message.line === undefined ? { seq, hash } : { seq, hash, line: message.line };
+  const claimed = message.line === undefined ? { seq, hash } : { seq, hash, termChain: message.line };
   if (isNewerByTheRules(claimed, onDisk ?? { seq: 0, hash: '' }))
     return `claims ${seq} and has stored ${onDisk?.seq ?? 'nothing'}`;
   return seq === onDisk?.seq && hash !== onDisk.hash ? `claims another payload ${seq} than it stored` : null;

@@ -161,7 +161,7 @@ function unnamed(
   published: ReadonlyMap<string, Published>,
 ): readonly string[] {
   const { lost } = loss;
-  const { seq, hash, line } = lost.version;
+  const { seq, hash, termChain } = lost.version;
   if (buildsOn(current, lost)) return [];
   forgetRedone(loss, current.payload);
   const rows = store.replacedPayloads();
@@ -172,9 +172,10 @@ function unnamed(
   if (isBelowRow && !hasRow(lost) && store.setAsideAt(hash) !== null) return [];
   // Within one term, a leader that skipped the number or held the payload itself has nothing to compare it with.
   const atNumber = store.payloadAt(seq)?.version.hash ?? hash;
-  const isOwn = lost.payload.leader_fp === current.payload.leader_fp && line === current.version.line;
+  const isOwn =
+    lost.payload.leader_fp === current.payload.leader_fp && termChain === current.version.termChain;
   const isOfTerm = [...published.values()].some(
-    (other) => other.version.line === line && other.version.seq >= seq && buildsOn(current, other),
+    (other) => other.version.termChain === termChain && other.version.seq >= seq && buildsOn(current, other),
   );
   if (isOfTerm && !isOwn && atNumber === hash) return [];
   const named = rows

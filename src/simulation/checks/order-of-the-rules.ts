@@ -10,8 +10,8 @@ const smallerFirst = (hex: string) =>
 const larger = (number: string) => number.padStart(16, '0');
 const lowerFirst = (number: string) => (10 ** 15 - Number(number)).toString().padStart(16, '0');
 
-function sortKey({ line = '/1', seq }: VersionId): readonly string[] {
-  const [head = '', ...steps] = line.split('/');
+function sortKey({ termChain = '/1', seq }: VersionId): readonly string[] {
+  const [head = '', ...steps] = termChain.split('/');
   const [recovery, beginner = ''] = head.split('.');
   const began = head === '' ? ['', ''] : [larger(recovery ?? ''), smallerFirst(beginner)];
   const terms = steps.flatMap((step) => {
@@ -25,7 +25,7 @@ function sortKey({ line = '/1', seq }: VersionId): readonly string[] {
 
 /** Compares term and number only. Two different payloads with the same number form a fork, and neither is newer. */
 export function isNewerByTheRules(version: VersionId, than: VersionId): boolean {
-  if (version.line === than.line) return version.seq > than.seq;
+  if (version.termChain === than.termChain) return version.seq > than.seq;
   const [keys, others] = [sortKey(version), sortKey(than)];
   const index = keys.findIndex((key, at) => key !== others[at]);
   return index >= 0 && (keys[index] ?? '') > (others[index] ?? '');

@@ -48,6 +48,8 @@ function fallFrom(known: Map<number, Seen>, node: SimulatedNode, version: Versio
   return version.hash <= before.hash ? null : `from one payload ${version.seq} to one with a larger hash`;
 }
 
-function nameOf({ seq, line }: VersionId): string {
-  return line === undefined ? `${seq}` : `${seq} of ${line.replace(/([0-9a-f]{8})[0-9a-f]+/g, '$1')}`;
+function nameOf({ seq, termChain }: VersionId): string {
+  return termChain === undefined
+    ? `${seq}`
+    : `${seq} of ${termChain.replace(/([0-9a-f]{8})[0-9a-f]+/g, '$1')}`;
 }

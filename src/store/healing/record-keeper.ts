@@ -140,7 +140,7 @@ export class RecordKeeper {
     return (
       (role === 'leader') !== (node.is === 'leader') ||
       isRevoked !== revokesUs ||
-      confirmed.line !== version.line
+      confirmed.line !== version.termChain
     );
   }
 

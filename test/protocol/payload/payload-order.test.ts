@@ -2,10 +2,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  formatLine,
+  formatTermChain,
   isLater,
-  type LineStep,
-  parseLine,
+  parseTermChain,
+  type TermChainStep,
   type VersionId,
 } from '../../../src/protocol/index.ts';
 import { fingerprints } from '../fixtures.ts';
@@ -23,14 +23,14 @@ const line = fc
     issue,
   })
   .map(({ recovery, earlier, issue: last }) => {
-    const steps: LineStep[] = [...earlier, { issue: last, successor: null }];
+    const steps: TermChainStep[] = [...earlier, { issue: last, successor: null }];
     return { recovery, steps };
   });
 const version = fc
   .record({ line, seq: fc.integer({ min: 1, max: 3 }), hash: fingerprint })
   .map(({ line: terms, ...held }): VersionId => {
-    const text = formatLine(terms);
-    return text === undefined ? held : { ...held, line: text };
+    const text = formatTermChain(terms);
+    return text === undefined ? held : { ...held, termChain: text };
   });
 
 describe('the order of payloads', () => {
@@ -38,7 +38,7 @@ describe('the order of payloads', () => {
   it('is an order: of two payloads one is later, unless terms and number are equal, and three make no cycle', () => {
     fc.assert(
       fc.property(version, version, version, (a, b, c) => {
-        const isFork = a.line === b.line && a.seq === b.seq;
+        const isFork = a.termChain === b.termChain && a.seq === b.seq;
         expect([isLater(a, b), isLater(b, a)].filter(Boolean)).toHaveLength(isFork ? 0 : 1);
         if (!isLater(b, a) && !isLater(c, b)) expect(isLater(c, a)).toBe(false);
       }),
@@ -48,7 +48,7 @@ describe('the order of payloads', () => {
   // g[verify terms.order]
   it('puts recoveries, issues, takeovers and ranks before numbers', () => {
     const held = (text: string | undefined, seq: number): VersionId => {
-      return text === undefined ? { seq, hash: one } : { seq, hash: one, line: text };
+      return text === undefined ? { seq, hash: one } : { seq, hash: one, termChain: text };
     };
     const ascending = [
       held(undefined, 9),
@@ -72,10 +72,10 @@ describe('the line of a payload', () => {
   it('reads back as it was written, and is absent for the first issue of a founder', () => {
     fc.assert(
       fc.property(line, (terms) => {
-        expect(parseLine(formatLine(terms))).toEqual(terms);
+        expect(parseTermChain(formatTermChain(terms))).toEqual(terms);
       }),
     );
-    expect(formatLine({ recovery: null, steps: [{ issue: 1, successor: null }] })).toBeUndefined();
+    expect(formatTermChain({ recovery: null, steps: [{ issue: 1, successor: null }] })).toBeUndefined();
   });
 
   // g[verify read.no-throw]
@@ -93,6 +93,6 @@ describe('the line of a payload', () => {
       long,
       '/99999999999999999',
     ])
-      expect(parseLine(text), text).toBeNull();
+      expect(parseTermChain(text), text).toBeNull();
   });
 });

@@ -7,7 +7,7 @@
  */
 
 import type { RejoinRoute } from '../../../ports/store-care.ts';
-import { isLater } from '../../../protocol/index.ts';
+import { confirmedVersion, isLater } from '../../../protocol/index.ts';
 import type { NodeRecord } from '../../../store/healing/node-record.ts';
 import { holdApps } from '../../../store/healing/restore-state.ts';
 import type { DeployNodeStore } from '../../store/index.ts';
@@ -73,7 +73,7 @@ function canCatchUp(store: DeployNodeStore, way: RejoinRoute): boolean {
   return (
     held?.payload.grove_id === way.groveId &&
     (way.hasPeers ?? held.payload.members.length > 1) &&
-    !isLater({ ...held.current, hash: '' }, { ...way.confirmed, hash: '' })
+    !isLater(held.current, confirmedVersion(way))
   );
 }
 

@@ -132,9 +132,9 @@ export function lossSuspects(
 ): readonly number[] {
   if (lostAfter === null || cutOff !== null) return [];
   const takesMs = heard === null ? 0 : detailsOf(heard.report).takesSeconds * 1_000;
-  const isOfLine = versions.some(({ hash }) => hash === heard?.report.hash);
+  const isKnownVersion = versions.some(({ hash }) => hash === heard?.report.hash);
   const passedSeq =
-    heard !== null && isOfLine && hasPassed(heard.report) ? heard.report.seq : (heard?.passedSeq ?? 0);
+    heard !== null && isKnownVersion && hasPassed(heard.report) ? heard.report.seq : (heard?.passedSeq ?? 0);
   const suspects = versions.filter(({ seq, publishedMs }, index) => {
     const previousMs = versions[index - 1]?.publishedMs ?? publishedMs;
     // A program without reports was heard for as long as its link lasted, so only its last version is a suspect.

@@ -249,9 +249,9 @@ function judgeOff(member: MemberEvidence, loss: Loss, wanted: Wanted, nowMs: num
 
 /** A higher number alone confirms nothing: it may be that of a losing line. */
 function confirms(report: Said, { seq }: PublishedVersion, { versions }: Wanted): boolean {
-  const isOfLine = versions.some((version) => version.seq >= seq && version.hash === report.hash);
+  const isKnownVersion = versions.some((version) => version.seq >= seq && version.hash === report.hash);
   // A change that waits for its window has not run, and so has cut nobody off.
-  return isOfLine && (stateOfApps(report) === 'up-to-date' || onlyWaits(report));
+  return isKnownVersion && (stateOfApps(report) === 'up-to-date' || onlyWaits(report));
 }
 
 /** Of a member that fell silent: the first version that it did not confirm, if its report was fresh at that publish. */

@@ -92,8 +92,8 @@ function withAwaitedWindow(tester: Tester, outcome: Outcome, wallMs: number): Te
 
 function saidBy({ heard }: MemberEvidence, trial: Trial, wanted: Wanted): Said {
   // A higher number alone says nothing: it may be that of a losing line, which had another trial.
-  const isOfLine = wanted.versions.some(({ hash }) => hash === heard?.report.hash);
-  const report = heard !== null && isOfLine && heard.report.seq >= trial.id ? heard.report : null;
+  const isKnownVersion = wanted.versions.some(({ hash }) => hash === heard?.report.hash);
+  const report = heard !== null && isKnownVersion && heard.report.seq >= trial.id ? heard.report : null;
   const said = report === null ? null : detailsOf(report).trial;
   return { report, apps: said?.id === trial.id ? said : null };
 }
