@@ -62,8 +62,8 @@ export function capacityOfRoster(
 ): number | undefined {
   const { signer } = needs.ports;
   const { standing } = noticesOf(system).supervisor;
-  const held = standing && needs.cache.get(standing.version);
-  return held === null ? undefined : provenCapacity(roster, fingerprint, held.payload, signer.verify);
+  const current = standing && needs.cache.get(standing.version);
+  return current === null ? undefined : provenCapacity(roster, fingerprint, current.payload, signer.verify);
 }
 
 // g[impl dial.introduction]
@@ -74,7 +74,7 @@ export function offerIntroductions(
 ): () => void {
   const { ports, log } = needs;
   const { transport, store } = ports;
-  const held = () =>
+  const current = () =>
     whenStoreFails(
       () => {
         const inForce = store.inForce();
@@ -86,13 +86,13 @@ export function offerIntroductions(
       },
     );
   const lineFor = (fingerprint: string) => {
-    const version = held();
+    const version = current();
     return version !== null && isListed(memberFingerprints(version.payload), fingerprint)
       ? version.line
       : null;
   };
   return transport.offerIntroductions(
     (fingerprint) => inbox.readNow(() => lineFor(fingerprint)),
-    () => inbox.readNow(() => held()?.roster ?? null),
+    () => inbox.readNow(() => current()?.roster ?? null),
   );
 }

@@ -19,52 +19,52 @@ export const removedLeaderNote = declareNote<RemovedLeader | null>('removedLeade
 export const recoveryKeyOriginNote = declareNote<RecoveryKeyOrigin | null>('recoveryKeyOrigin', null);
 export const recoveryKeyPlaceNote = declareNote<RecoveryKeyPlace | null>('recoveryKeyPlace', null);
 
-/** The notes that change when `next` replaces `held`. */
+/** The notes that change when `next` replaces `current`. */
 export function leaderNotes(
   store: GroveStore,
-  held: Payload | null,
+  current: Payload | null,
   next: Payload,
   removesMembers: boolean,
 ): NoteChanges {
-  const isKeyNew = next.recovery_key !== undefined && held?.recovery_key === undefined;
-  const isKeyUsed = hasUsedRecoveryKey(next) && (held === null || !hasUsedRecoveryKey(held));
+  const isKeyNew = next.recovery_key !== undefined && current?.recovery_key === undefined;
+  const isKeyUsed = hasUsedRecoveryKey(next) && (current === null || !hasUsedRecoveryKey(current));
   const ofKey: NoteChanges = {
     ...(isKeyNew && {
-      ...recoveryKeyOriginNote.of(recoveryKeyOrigin(held, next)),
-      ...recoveryKeyPlaceNote.of(placeOfNewKey(held, next)),
+      ...recoveryKeyOriginNote.of(recoveryKeyOrigin(current, next)),
+      ...recoveryKeyPlaceNote.of(placeOfNewKey(current, next)),
     }),
     ...(isKeyUsed && recoveryKeyPlaceNote.of('out')),
   };
   if (
-    held === null ||
+    current === null ||
     next.terms === undefined ||
-    (termChainOf(held) === termChainOf(next) && !removesMembers)
+    (termChainOf(current) === termChainOf(next) && !removesMembers)
   )
     return ofKey;
   const alarm = store.note(removedLeaderNote);
-  const removedLeader = removedLeaderAfter(held, next, {
+  const removedLeader = removedLeaderAfter(current, next, {
     alarm,
     removedAtSeq: (key) => store.formerMembers().find(({ fingerprint }) => fingerprint === key)?.removedAtSeq,
-    keyOrigin: () => storedKeyOrigin(store, held),
+    keyOrigin: () => storedKeyOrigin(store, current),
   });
   return removedLeader === alarm ? ofKey : { ...ofKey, ...removedLeaderNote.of(removedLeader) };
 }
 
 /** Null in a grove without a recovery key. */
-export function storedKeyOrigin(store: GroveStore, held: Payload): RecoveryKeyOrigin | null {
-  return held.recovery_key === undefined
+export function storedKeyOrigin(store: GroveStore, current: Payload): RecoveryKeyOrigin | null {
+  return current.recovery_key === undefined
     ? null
-    : (store.note(recoveryKeyOriginNote) ?? recoveryKeyOrigin(...keyInHistory(store, held)));
+    : (store.note(recoveryKeyOriginNote) ?? recoveryKeyOrigin(...keyInHistory(store, current)));
 }
 
 /** The place of the recovery key as far as the history shows it. */
-export function keyPlaceInHistory(store: GroveStore, held: Payload): RecoveryKeyPlace {
-  return hasUsedRecoveryKey(held) ? 'out' : placeOfNewKey(...keyInHistory(store, held));
+export function keyPlaceInHistory(store: GroveStore, current: Payload): RecoveryKeyPlace {
+  return hasUsedRecoveryKey(current) ? 'out' : placeOfNewKey(...keyInHistory(store, current));
 }
 
 /** The payloads just before and after the recovery key was added. Earlier releases stored no note of that, so the history is searched. */
-function keyInHistory(store: GroveStore, held: Payload): readonly [Payload | null, Payload] {
-  let oldest = held;
+function keyInHistory(store: GroveStore, current: Payload): readonly [Payload | null, Payload] {
+  let oldest = current;
   for (const { signed } of storedVersions(store)) {
     const payload = payloadView(signed.payload);
     if (payload.recovery_key === undefined) return [payload, oldest];

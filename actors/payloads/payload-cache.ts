@@ -2,7 +2,7 @@
  * Verified payloads in memory, by hash. Machines name a payload by its hash, and actors take its bytes from here.
  * Each payload is encoded as a line once for all links.
  */
-import type { GroveStore, HeldPayload, Signer } from '../../src/ports/index.ts';
+import type { GroveStore, KeptPayload, Signer } from '../../src/ports/index.ts';
 import {
   encodeRoster,
   lineBytesMax,
@@ -27,7 +27,7 @@ const catchUpBytesMax = 8 * 1_048_576;
 
 export interface CachedPayload {
   readonly hash: string;
-  readonly signed: HeldPayload;
+  readonly signed: KeptPayload;
   /** The typed view of `signed.payload`. */
   readonly payload: Payload;
   /** Canonical JSON, without the signature's domain. */
@@ -49,7 +49,7 @@ interface PatchLine {
 
 export interface PayloadCache {
   /** Caches a payload. A full cache evicts the least recently used payload. */
-  put(signed: HeldPayload, digest: Pick<PayloadDigest, 'hash' | 'canonical'>): CachedPayload;
+  put(signed: KeptPayload, digest: Pick<PayloadDigest, 'hash' | 'canonical'>): CachedPayload;
   /** Null when the payload is neither in memory nor the stored one with this number. */
   get(version: { readonly seq: number; readonly hash: string }): CachedPayload | null;
   /** Looks a payload up in memory only, without marking it as used. */
@@ -91,7 +91,7 @@ export function createPayloadCache(
   }
 
   function put(
-    signed: HeldPayload,
+    signed: KeptPayload,
     { hash, canonical }: Pick<PayloadDigest, 'hash' | 'canonical'>,
   ): CachedPayload {
     const known = entries.get(hash);
@@ -182,7 +182,7 @@ export function patchBaseOf({ hash, canonical, signed }: CachedPayload): PatchBa
  */
 class CacheEntry implements CachedPayload {
   readonly hash: string;
-  readonly signed: HeldPayload;
+  readonly signed: KeptPayload;
   readonly canonical: Uint8Array;
   patch: PatchLine | null = null;
   readonly #work: PayloadWork;
@@ -190,7 +190,7 @@ class CacheEntry implements CachedPayload {
   #roster: Uint8Array | null = null;
   #payload: Payload | null = null;
 
-  constructor(hash: string, signed: HeldPayload, canonical: Uint8Array, work: PayloadWork) {
+  constructor(hash: string, signed: KeptPayload, canonical: Uint8Array, work: PayloadWork) {
     this.hash = hash;
     this.signed = signed;
     this.canonical = canonical;

@@ -45,17 +45,17 @@ export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDr
 
 /**
  * Like `keysForDraft`, outside the publisher. Other versions may be published between the turns, so the work ends only when the cache
- * fits the payload that `held` gives then.
+ * fits the payload that `current` gives then.
  */
 export function* keysForPreview(
   needs: KeyNeeds,
-  held: () => Payload | null,
+  inForce: () => Payload | null,
   change: Change,
   secretValues: readonly string[],
 ): Generator<void> {
   let earlier: Payload | null = null;
   for (let round = 0; round < roundsMax; round += 1) {
-    const current = held();
+    const current = inForce();
     if (current === earlier || current?.leader_fp !== needs.ports.signer.fingerprint) return;
     const { hasPaused } = yield* prepareOn(needs, current, { change, secretValues }, earlier);
     if (isLarge(current) && (round === 0 || hasPaused)) yield;
@@ -69,15 +69,15 @@ export function* keysForPreview(
  */
 export function* keysForOverride(
   needs: KeyNeeds,
-  held: () => CachedPayload | null,
+  current: () => CachedPayload | null,
   change: Change,
 ): Generator<void> {
-  const before = held();
+  const before = current();
   const base = before && baseOfChange(change, before, needs.ports);
   if (!base?.ok) return;
   const { payload, leavesOut = false } = base.value;
   yield* prepareOn(needs, payload, { change, secretValues: [], leavesOut });
-  openReserve(held()?.payload ?? payload, payload);
+  openReserve(current()?.payload ?? payload, payload);
 }
 
 function isLarge({ members }: Payload): boolean {

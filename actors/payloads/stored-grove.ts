@@ -51,8 +51,8 @@ export function reopenStoreActor(needs: StoredNeeds) {
   return callbackActor<EventObject, Record<never, never>>(({ sendBack }) => {
     ports.store.care.reopen();
     const grove = storedGrove(needs);
-    const held = grove.standing && needs.cache.get(grove.standing.version);
-    if (held !== null) restoreOwnRows(ports, held.payload);
+    const current = grove.standing && needs.cache.get(grove.standing.version);
+    if (current !== null) restoreOwnRows(ports, current.payload);
     reporter.beginWith(grove.standing);
     sendBack({ type: 'store.reopened', ...grove } satisfies StoreReopened);
   });

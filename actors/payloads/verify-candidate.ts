@@ -12,7 +12,7 @@ import {
   verifyTerms,
 } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
-import { heldFloor } from './what-ends.ts';
+import { currentFloor } from './what-ends.ts';
 
 export function verifyCandidate(
   needs: Needs<'work' | 'cache' | 'patches' | 'reporter', 'signer' | 'store' | 'clock'>,
@@ -54,10 +54,10 @@ export function floorOf(store: GroveStore, payload: VerifyInput['message']['payl
   if (typeof grove_id !== 'string' || !isUuid(grove_id) || typeof leader_fp !== 'string' || !succession.ok)
     return null;
   // During `join --instead` the old grove is still in the store.
-  const held = heldFloor(store);
+  const current = currentFloor(store);
   const floors = beginnersOf(leader_fp, succession.value).flatMap((beginner) => {
-    const isHeld = held?.groveId === grove_id && held.leaderFingerprint === beginner;
-    return [store.floor(grove_id, beginner), isHeld ? held : null].filter((floor) => floor !== null);
+    const isHeld = current?.groveId === grove_id && current.leaderFingerprint === beginner;
+    return [store.floor(grove_id, beginner), isHeld ? current : null].filter((floor) => floor !== null);
   });
   return (
     floors.sort((left, right) => compareTermChains(right.line, left.line) || right.seqMax - left.seqMax)[0] ??

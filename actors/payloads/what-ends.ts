@@ -5,19 +5,19 @@ import type { Member, Payload } from '../../src/protocol/types.ts';
 import type { CachedPayload } from './payload-cache.ts';
 
 // g[impl undone.noticed]
-/** `how`: this node published `next`, or received it as a patch of `held`, or whole. */
+/** `how`: this node published `next`, or received it as a patch of `current`, or whole. */
 export function replacedBy(
-  held: CachedPayload,
+  current: CachedPayload,
   next: Payload,
   how: 'published' | 'patched' | 'whole',
 ): PayloadCommit['replaced'] {
   // The sender of a patch held the same payload, so that sender reports it to the leader if it was replaced.
-  if (how !== 'whole' && termChainOf(held.payload) === termChainOf(next)) return undefined;
+  if (how !== 'whole' && termChainOf(current.payload) === termChainOf(next)) return undefined;
   // A recovery needs no report: the operator chose the version that it builds on.
-  if (how === 'published' && next.terms?.[0].grant !== held.payload.terms?.[0].grant) return undefined;
-  const state = judgeDescent(held.payload, held.hash, next);
+  if (how === 'published' && next.terms?.[0].grant !== current.payload.terms?.[0].grant) return undefined;
+  const state = judgeDescent(current.payload, current.hash, next);
   if (state === 'built-on' || (state === 'doubted' && how !== 'whole')) return undefined;
-  return { seq: held.payload.seq, hash: held.hash, state };
+  return { seq: current.payload.seq, hash: current.hash, state };
 }
 
 /** Whether a former member is added again. Such a patch may come from that member, which would not report the replaced payload. */
@@ -29,7 +29,7 @@ export function listsFormerMember(store: GroveStore, added: readonly Member[]): 
 
 // g[impl membership.floor]
 /** The stored grove's floor: its highest version, kept as rollback protection after the node leaves. Null without a grove. */
-export function heldFloor(store: GroveStore): GroveFloor | null {
+export function currentFloor(store: GroveStore): GroveFloor | null {
   const membership = store.membership();
   if (membership === null) return null;
   const { groveId, leaderFingerprint, current, signed } = membership;

@@ -62,8 +62,11 @@ export function takeStored({ parked }: ApplierContext, { standing }: PayloadStor
 }
 
 /** Ignores a delayed event with an older standing than the current one. */
-export function takeStanding({ standing: held }: ApplierContext, { standing }: StandingChanged): ApplierStep {
-  return held !== null && isLater(held.version, standing.version) ? nothing : changing({ standing });
+export function takeStanding(
+  { standing: current }: ApplierContext,
+  { standing }: StandingChanged,
+): ApplierStep {
+  return current !== null && isLater(current.version, standing.version) ? nothing : changing({ standing });
 }
 
 export function reportFork(context: ApplierContext): ApplierStep {

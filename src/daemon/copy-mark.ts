@@ -33,14 +33,14 @@ export function watchForCopies(dataDir: string, store: GroveStore, log: NodeLog,
 
 function noteCopy(dataDir: string, store: GroveStore): void {
   const path = join(dataDir, 'copy-mark');
-  const [copyMark, held] = [store.note(copyMarkNote), store.inForce()];
-  if (held !== null && store.membership()?.role === 'leader') {
+  const [copyMark, inForce] = [store.note(copyMarkNote), store.inForce()];
+  if (inForce !== null && store.membership()?.role === 'leader') {
     // A database without the note is a copy if its file is younger than its version, whose date has whole seconds.
     const isCopy =
       copyMark === undefined
-        ? statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(held.payload) + 1_000
+        ? statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(inForce.payload) + 1_000
         : copyMark !== birthOf(path);
-    if (isCopy) store.keepNotes(copiedSeqNote.of(held.payload.seq));
+    if (isCopy) store.keepNotes(copiedSeqNote.of(inForce.payload.seq));
   }
   replaceFileDurably(path, new Uint8Array(), 0o600);
   store.keepNotes(copyMarkNote.of(birthOf(path)));

@@ -80,8 +80,8 @@ export function daemonActors(
       logic: false,
       problems: () => {
         const back = store.note(membersBackNote);
-        const held = back && versionOf(served);
-        const labels = held?.ok ? revokedListed(back, held.value).map(({ label }) => label) : [];
+        const current = back && versionOf(served);
+        const labels = current?.ok ? revokedListed(back, current.value).map(({ label }) => label) : [];
         return labels.length === 0 ? [] : [problemOf('revoked-listed', labels)];
       },
     },

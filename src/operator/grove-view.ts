@@ -64,9 +64,9 @@ export function spokenOver({ system }: View, linkId: string): number | null {
 
 /** By number, or a set-aside one by the beginning of its hash. Default: the one in force. */
 export function versionOf(node: NodeView, seq?: number | string): Result<Payload, Refusal> {
-  const held = currentPayload(node);
-  if (held === null) return refusalOf('no-grove');
-  if (seq === undefined || seq === held.seq) return { ok: true, value: held };
+  const current = currentPayload(node);
+  if (current === null) return refusalOf('no-grove');
+  if (seq === undefined || seq === current.seq) return { ok: true, value: current };
   const stored = namedVersion(node.store, seq);
   return stored.ok ? { ok: true, value: payloadView(stored.value.signed.payload) } : stored;
 }
@@ -78,8 +78,8 @@ export function signedPayloadOf(
 ): Result<StoredPayload, Refusal> {
   const { standing } = system.supervisor.getSnapshot().context;
   if (standing === null) return refusalOf('no-grove');
-  const held = seq === undefined ? system.cache.get(standing.version) : null;
-  if (held !== null) return { ok: true, value: { ...held.signed } };
+  const current = seq === undefined ? system.cache.get(standing.version) : null;
+  if (current !== null) return { ok: true, value: { ...current.signed } };
   const stored = namedVersion(store, seq ?? standing.version.seq);
   return stored.ok ? { ok: true, value: { ...stored.value.signed } } : stored;
 }

@@ -23,22 +23,24 @@ const keptPayloads = new WeakMap<Payload, Payload>();
  */
 export function ownPayload(parts: OwnParts): Payload | null {
   const { system, store, ownFingerprint } = parts;
-  const held = currentPayload(parts);
-  if (held === null || isListed(system.standing?.members ?? [], ownFingerprint)) return held;
+  const current = currentPayload(parts);
+  if (current === null || isListed(system.standing?.members ?? [], ownFingerprint)) return current;
   const kept =
-    keptPayloads.get(held) ?? lastListing(store, ownFingerprint)?.payload ?? withStoredValues(held, store);
-  keptPayloads.set(held, kept);
+    keptPayloads.get(current) ??
+    lastListing(store, ownFingerprint)?.payload ??
+    withStoredValues(current, store);
+  keptPayloads.set(current, kept);
   return kept;
 }
 
 /** For a history that has lost that version. The rows that apps follow still have the node's plain values. */
-function withStoredValues({ trial: _trial, ...held }: Payload, store: OwnParts['store']): Payload {
+function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnParts['store']): Payload {
   const params = store
     .params()
     .flatMap(({ name, kind, value }) =>
       isParamKind(kind) && isSecretKind(kind) ? [] : [{ name, kind, value }],
     );
-  return { ...held, params, secrets: [], values: [] };
+  return { ...current, params, secrets: [], values: [] };
 }
 
 // i[impl settings.source]

@@ -47,8 +47,8 @@ export function watchReaders(
 }
 
 function payloadInForce(node: ServedNode): Payload | null {
-  const held = versionOf(node);
-  return held.ok ? held.value : null;
+  const current = versionOf(node);
+  return current.ok ? current.value : null;
 }
 
 // g[impl secret.new-readers]
@@ -85,12 +85,15 @@ export function describeReaderChanges(
 
 /** No operator is there when a machine enrols, so the answer to a new token names the secrets that the machine will read. */
 export function tokenNotes(node: ServedNode, groups: readonly string[]): readonly string[] {
-  const held = payloadInForce(node);
-  if (held === null) return [];
+  const current = payloadInForce(node);
+  if (current === null) return [];
   const machine = { fp: '0'.repeat(64), label: 'Every machine with this token' };
-  const joined = editedGroups(held.groups, joining(machine.fp, groups));
-  const after = withLevels({ ...held, members: [machine, ...held.members] }, { ...held, groups: joined });
-  return describeReaders(after, gainedReaders(held, after), 'can read').map((text) => `${text}.`);
+  const joined = editedGroups(current.groups, joining(machine.fp, groups));
+  const after = withLevels(
+    { ...current, members: [machine, ...current.members] },
+    { ...current, groups: joined },
+  );
+  return describeReaders(after, gainedReaders(current, after), 'can read').map((text) => `${text}.`);
 }
 
 /** Secrets that get a note. */
@@ -145,11 +148,11 @@ function ofRemoved(node: ServedNode, before: Payload, after: Payload): readonly 
 
 // g[impl secret.next-leader]
 /** Each node has its own record of removals, and no payload tells a member of those before it joined. */
-function forNextLeader(node: ServedNode, change: Change, held: Payload): readonly SecretAdvice[] {
+function forNextLeader(node: ServedNode, change: Change, current: Payload): readonly SecretAdvice[] {
   if (change.kind !== 'hand-over' && !(change.kind === 'standby' && change.add)) return [];
   const exposed = exposedInStatus(node, () => true);
   if (exposed.length === 0) return [];
-  const label = held.members.find(({ fp }) => fp === change.fp)?.label ?? change.fp;
+  const label = current.members.find(({ fp }) => fp === change.fp)?.label ?? change.fp;
   const message = `if ${label} joined after that, its status will not name these secrets when it leads: keep this list until they have new values`;
   return [...exposed, { code: 'next-leader-may-not-know', message, commands: [] }];
 }

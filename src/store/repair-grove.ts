@@ -3,7 +3,7 @@
  * payload is replaced by its second copy on the same disk, or else by the newest authentic one of the history; members send
  * what is newer.
  */
-import type { GroveRepair, HeldPayload, PayloadCommit } from '../ports/store.ts';
+import type { GroveRepair, KeptPayload, PayloadCommit } from '../ports/store.ts';
 import {
   beginnersOf,
   canonicalBytes,
@@ -26,7 +26,7 @@ import { StoreError } from './store-error.ts';
 /** An authentic payload that this node held last, or before. */
 interface Base {
   readonly version: VersionId;
-  readonly signed: HeldPayload;
+  readonly signed: KeptPayload;
   readonly receivedAt: string;
 }
 
@@ -41,20 +41,20 @@ export function repairGrove(
   if (stored === null) return null;
   forgetDamagedKey(tables, stored);
   const damagedSeqs = tables.history.check();
-  const held = heldPayload(tables);
-  const base = held ?? tables.history.history({ limit: 1 })[0];
+  const current = currentPayload(tables);
+  const base = current ?? tables.history.history({ limit: 1 })[0];
   if (base === undefined) throw nothingAuthentic(connection.path);
   const payload = payloadView(base.signed.payload);
   const version = versionOf(payload, payload.seq, base.version.hash);
-  const isHeldSound = held !== null && agrees(stored, payload, version);
-  const lost = held === null ? lostVersion(stored, version) : null;
+  const isCurrentSound = current !== null && agrees(stored, payload, version);
+  const lost = current === null ? lostVersion(stored, version) : null;
   // With levels the rows depend on the node's key, so the node restores them itself when it starts. A removed node has the rows of
   // an earlier payload.
   const isGroveLevel = !usesLevels(payload) && tables.membership.standing()?.revokedAtSeq === null;
   const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
   const parts = [
-    ...(isHeldSound ? [] : ['payload' as const]),
+    ...(isCurrentSound ? [] : ['payload' as const]),
     ...(damagedSeqs.length === 0 ? [] : ['history' as const]),
     // An older payload has other params anyway.
     ...(lost !== null || areRowsSound ? [] : ['params' as const]),
@@ -65,11 +65,11 @@ export function repairGrove(
   if (!isReread) return repairGrove(connection, tables, true);
 
   connection.write(() => {
-    if (!isHeldSound || damagedSeqs.some((seq) => seq >= version.seq)) {
+    if (!isCurrentSound || damagedSeqs.some((seq) => seq >= version.seq)) {
       const commit = commitOf({ ...base, version }, payload, tables);
       if (commit === null) throw nothingAuthentic(connection.path);
       const { cell } = tables.cells.put(commit.canonical);
-      if (!isHeldSound) tables.membership.put(commit, cell, hexToBytes(commit.signature, 64));
+      if (!isCurrentSound) tables.membership.put(commit, cell, hexToBytes(commit.signature, 64));
       tables.history.replaceFrom(commit, cell);
     }
     if (lost !== null) keepLostNumber(tables, payload, lost);
@@ -88,11 +88,11 @@ function forgetDamagedKey(tables: GroveTables, { leaderFingerprint }: CurrentVer
   const key = tables.membership.leaderKey();
   if (key === null || fingerprintOfKey(key) === leaderFingerprint) return;
   // A key that verifies the payload is right, and the fingerprint beside it is damaged.
-  if (heldPayload(tables) === null) tables.membership.forgetKey();
+  if (currentPayload(tables) === null) tables.membership.forgetKey();
 }
 
 /** The payload of the membership; null when it is damaged. */
-function heldPayload(tables: GroveTables): Base | null {
+function currentPayload(tables: GroveTables): Base | null {
   try {
     const membership = tables.membership.membership();
     if (membership === null) return null;

@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => grove.close());
 
-function held({ store }: TestNode) {
+function current({ store }: TestNode) {
   const signed = store.membership()?.signed;
   if (signed === undefined) throw new Error('the node is in a grove');
   return signed;
@@ -31,7 +31,7 @@ function patchLine(from: TestNode, to: TestNode): object {
 
 // g[verify undone.noticed] g[verify undone.told]
 it.each([
-  ['whole', (from: TestNode) => ({ type: 'version', ...held(from) })],
+  ['whole', (from: TestNode) => ({ type: 'version', ...current(from) })],
   ['as a patch', patchLine],
 ])('a member cannot hide its undone removal by passing the newer payload on %s', async (_how, lineOf) => {
   const [directory, backup] = [grove.directory(), grove.directory()];
@@ -84,12 +84,12 @@ it('a member that a recovery from an earlier version leaves out opens no later v
   grove.advance(60_000);
   await leader.change({ kind: 'share-keys' });
   grove.advance(1_000);
-  const before = payloadView(held(late).payload);
+  const before = payloadView(current(late).payload);
   const groveKey = groveKeyOf(before);
   const openWithEarlierKey = () => {
     const secrets = [
       ...(groveKey === null ? [] : [groveKey]),
-      ...secretsOf(payloadView(held(leader).payload)),
+      ...secretsOf(payloadView(current(leader).payload)),
     ];
     return openSecret({ ...before, secrets }, 'vault', ownKeyOf(late));
   };

@@ -319,22 +319,22 @@ describe('a trial that no member has begun', () => {
       exitCode: 0,
     });
     if (how === 'take-over') await heir.change({ kind: 'take-over' });
-    const held = () => heir.store.inForce()?.payload;
-    await heir.change({ kind: 'trial', id: held()?.trial?.id ?? 0, step: 'abort' });
+    const current = () => heir.store.inForce()?.payload;
+    await heir.change({ kind: 'trial', id: current()?.trial?.id ?? 0, step: 'abort' });
     await heir.change({
       kind: 'params',
       set: [{ name: 'quiet-hours', kind: 'text', value: 'always' }],
       unset: [],
     });
     node.grove.advance(90_000);
-    expect([held()?.trial?.id, heir.param('release'), heir.store.note(trialsNote)?.failed]).toEqual([
+    expect([current()?.trial?.id, heir.param('release'), heir.store.note(trialsNote)?.failed]).toEqual([
       id,
       '1',
       [],
     ]);
     await heir.change({ kind: 'trial', id, step: 'resume' });
     node.grove.advance(90_000);
-    expect([heir.param('release'), held()?.secrets.at(-1)?.name]).toEqual(['2', 'key']);
+    expect([heir.param('release'), current()?.secrets.at(-1)?.name]).toEqual(['2', 'key']);
   });
 
   // g[verify trial.made-way]

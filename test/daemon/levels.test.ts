@@ -37,8 +37,8 @@ function runsOf({ served }: OperatedNode): number {
 }
 
 function seqOf({ served }: OperatedNode): number {
-  const held = versionOf(served);
-  return held.ok ? held.value.seq : 0;
+  const current = versionOf(served);
+  return current.ok ? current.value.seq : 0;
 }
 
 function isSettled(node: OperatedNode, leader: OperatedNode): boolean {

@@ -101,11 +101,11 @@ class Operator {
   }
 
   openings(): readonly Opening[] {
-    const held = this.#held;
-    return [...secretsByKey(held)].flatMap(([place, values]) =>
+    const current = this.#held;
+    return [...secretsByKey(current)].flatMap(([place, values]) =>
       values.flatMap((secret) =>
         [this.#leader, ...this.machines].flatMap(({ served, fingerprint: fp }) => {
-          const text = served.system.openSecret(held, secret);
+          const text = served.system.openSecret(current, secret);
           return text === null ? [] : [{ fp, name: secret.name, place, text }];
         }),
       ),

@@ -61,9 +61,9 @@ export async function restarted(
 }
 
 export function payloadOf({ served }: OperatedNode): Payload {
-  const held = versionOf(served);
-  if (!held.ok) throw new Error(held.reason.message);
-  return held.value;
+  const current = versionOf(served);
+  if (!current.ok) throw new Error(current.reason.message);
+  return current.value;
 }
 
 export async function expectToFollow(

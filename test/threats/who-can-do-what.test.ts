@@ -155,13 +155,13 @@ describe('a member', () => {
   const insider = () => grove.named('insider');
 
   it('cannot change a payload, invent one, or turn a node back', async () => {
-    const held = member.held();
-    const changed = { ...held, payload: { ...held.payload, seq: seqOf(held) + 1, ...evil } };
-    const invented = next(held, insider());
-    const renamed = next(held, insider(), { leader_fp: insider().fingerprint });
+    const current = member.held();
+    const changed = { ...current, payload: { ...current.payload, seq: seqOf(current) + 1, ...evil } };
+    const invented = next(current, insider());
+    const renamed = next(current, insider(), { leader_fp: insider().fingerprint });
     for (const offer of [changed, invented, renamed, early])
       await talk(insider(), member, { offers: [offer] });
-    expect(member.held()).toEqual(held);
+    expect(member.held()).toEqual(current);
   });
 
   it("cannot become leader with a standby's grant", async () => {
@@ -281,10 +281,10 @@ describe("the leader's key", () => {
   const insider = () => grove.named('insider');
 
   it('cannot make a node accept a lower number, or replace the recovery key', async () => {
-    const held = member.held();
-    expect(await isTaken(insider(), next(held, leader, { seq: seqOf(held) - 1 }))).toBe(false);
+    const current = member.held();
+    expect(await isTaken(insider(), next(current, leader, { seq: seqOf(current) - 1 }))).toBe(false);
     const recovery_key = createEphemeralIdentity().publicKey;
-    expect(await isTaken(insider(), next(held, leader, { recovery_key }))).toBe(false);
+    expect(await isTaken(insider(), next(current, leader, { recovery_key }))).toBe(false);
   });
 
   it('cannot operate a member', async () => {
@@ -292,8 +292,8 @@ describe("the leader's key", () => {
   });
 
   it('cannot sign two payloads under one number without leaving proof', async () => {
-    const held = member.held();
-    await talk(insider(), member, { offers: [next(held, leader, { seq: seqOf(held) })] });
+    const current = member.held();
+    await talk(insider(), member, { offers: [next(current, leader, { seq: seqOf(current) })] });
     expect(member.node.control.status().problems.map(({ code }) => code)).toContain('fork');
     await leader.ask('grove', 'param', 'set', 'greeting', 'after the fork');
     await grove.spread();

@@ -72,8 +72,8 @@ export const inviteMethods = {
         ...options
       },
     ) => {
-      const held = versionOf(call.node);
-      const groups = held.ok ? new Names(held.value).spellGroups(named) : named;
+      const current = versionOf(call.node);
+      const groups = current.ok ? new Names(current.value).spellGroups(named) : named;
       const signers = hasSignedApps(call.node) && { needs_signers: true as const };
       const member = findMember(call.node, name);
       // i[impl grove.invite-again]
@@ -153,9 +153,9 @@ export const inviteMethods = {
       if (!member.ok) return member;
       const { fingerprint: fp } = member.value;
       const wanted = { kind: 'rename' as const, fp, label, ...replacing(replace) };
-      const held = versionOf(call.node);
+      const current = versionOf(call.node);
       // The member gets the groups and own values of the one that it replaces.
-      const mayInherit = replace === true && held.ok && usesLevels(held.value);
+      const mayInherit = replace === true && current.ok && usesLevels(current.value);
       const replaced = holdersOf(call, wanted, replace);
       const stranding = refuseStranding(call.node, replaced[0]);
       const outcome = mayInherit

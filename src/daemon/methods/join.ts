@@ -170,16 +170,16 @@ async function checkGroups(
   named: readonly string[],
   accepting: Accepting,
 ): Promise<Result<{ readonly groups: readonly string[]; readonly notes: readonly string[] }, Refusal>> {
-  const held = versionOf(node);
+  const current = versionOf(node);
   // Outside a grove the desk has the refusal.
-  if (named.length === 0 || !held.ok) return { ok: true, value: { groups: named, notes: [] } };
-  const groups = new Names(held.value).spellGroups(named);
-  const refusal = unacceptedGuards(accepting, [newcomerProblem(held.value, groups)]);
+  if (named.length === 0 || !current.ok) return { ok: true, value: { groups: named, notes: [] } };
+  const groups = new Names(current.value).spellGroups(named);
+  const refusal = unacceptedGuards(accepting, [newcomerProblem(current.value, groups)]);
   if (refusal !== null) return refusal;
-  const missing = groups.filter((group) => !held.value.groups?.some(({ name }) => name === group));
+  const missing = groups.filter((group) => !current.value.groups?.some(({ name }) => name === group));
   const notes = [
     ...missing.map((group) => `There is no group ${group} yet: the first machine with this token makes it.`),
-    ...missing.flatMap((group) => misspeltGroupNotes(held.value, group)),
+    ...missing.flatMap((group) => misspeltGroupNotes(current.value, group)),
   ];
   return { ok: true, value: { groups, notes } };
 }
@@ -187,16 +187,16 @@ async function checkGroups(
 // g[impl capacity.token]
 /** Warns when tokens admit more machines than fit. No operator is present later, when an enrolment is refused. */
 function roomNotes({ node, enrolment }: DeployCall, uses: number): readonly string[] {
-  const held = versionOf(node);
-  if (!held.ok) return [];
-  const { members_left, bytes_max } = roomOf(held.value);
+  const current = versionOf(node);
+  if (!current.ok) return [];
+  const { members_left, bytes_max } = roomOf(current.value);
   const promised = enrolment.desk
     .list()
     .reduce((sum, token) => sum + (token.state === 'valid' ? token.uses - token.used : 0), 0);
   if (uses + promised <= members_left) return [];
   const others = promised === 0 ? '' : `, and other tokens for ${promised}`;
   const remedy =
-    held.value.members.length + members_left < membersMax
+    current.value.members.length + members_left < membersMax
       ? moreRoom(bytes_max).text
       : `a grove has at most ${membersMax} members`;
   return [

@@ -74,8 +74,8 @@ export const groveMethods = {
     role: 'read',
     result: result<RoomUse>(),
     run: ({ node }) => {
-      const held = versionOf(node);
-      return held.ok ? { ok: true, value: roomUseOf(held.value) } : held;
+      const current = versionOf(node);
+      return current.ok ? { ok: true, value: roomUseOf(current.value) } : current;
     },
   }),
   /** Raises or lowers the limit on the size of a version, in a new version. */

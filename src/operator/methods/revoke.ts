@@ -43,9 +43,9 @@ export const revokeMethods = {
         ...options
       },
     ) => {
-      const held = versionOf(call.node);
-      if (!held.ok) return held;
-      const found = findKeys(call, held.value, [name, ...others], recovery !== undefined || destroyed);
+      const current = versionOf(call.node);
+      if (!current.ok) return current;
+      const found = findKeys(call, current.value, [name, ...others], recovery !== undefined || destroyed);
       if (!found.ok) return found;
       const keys = found.value;
       const status = call.node.status();
@@ -88,8 +88,8 @@ export const revokeMethods = {
       }
       answer = afterRemoval(call, keys, { keepsToken }, answer);
       if (destroyed) noteDestroyed(call, keys);
-      const revoked = describeRevoked(call, held.value, keys);
-      const dropped = droppedNotes(revoked, held.value.seq);
+      const revoked = describeRevoked(call, current.value, keys);
+      const dropped = droppedNotes(revoked, current.value.seq);
       const notes = [...(answer.notes ?? []), ...dropped];
       return {
         ok: true,
@@ -120,11 +120,11 @@ type Key = Named & { readonly isMember: boolean };
 /** Each key once. One unknown name refuses all. */
 function findKeys(
   call: MethodCall,
-  held: Payload,
+  current: Payload,
   names: readonly string[],
   takesRemoved: boolean,
 ): Result<readonly Key[], Refusal> {
-  const find = nameFinder(held.members.map(({ fp, label }) => ({ fingerprint: fp, label })));
+  const find = nameFinder(current.members.map(({ fp, label }) => ({ fingerprint: fp, label })));
   const keys = new Map<string, Key>();
   for (const name of names) {
     const known = find(name);

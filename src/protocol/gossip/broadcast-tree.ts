@@ -238,7 +238,7 @@ const calmRoundsApart = 4;
 /** A peer that announced none of more than this many versions is taken to announce seldom. */
 const silentVersions = 4;
 
-const nothingHeld: VersionId = { seq: 0, hash: '' };
+const noVersion: VersionId = { seq: 0, hash: '' };
 
 export function initialTree(input: {
   readonly fingerprint: string;
@@ -254,7 +254,7 @@ export function initialTree(input: {
     boot,
     announceFirstBytes,
     claim,
-    newest: { version: claim?.version ?? nothingHeld, lineBytes, patch: null },
+    newest: { version: claim?.version ?? noVersion, lineBytes, patch: null },
     links: [],
     source: null,
     delivery: null,
@@ -363,7 +363,7 @@ class Turn {
       linkId,
       fingerprint,
       boot: null,
-      theirs: nothingHeld,
+      theirs: noVersion,
       claimedSeq: 0,
       theyWant: 'version',
       weWant,
@@ -670,7 +670,7 @@ class Turn {
   }
 
   #isInformed({ announced, sent, isModeUnsent }: TreeLink): boolean {
-    const version = this.state.claim?.version ?? nothingHeld;
+    const version = this.state.claim?.version ?? noVersion;
     return !isModeUnsent && (sameVersion(announced, version) || sameVersion(sent, version));
   }
 
@@ -709,7 +709,7 @@ class Turn {
   #leave(): void {
     this.#change({
       claim: null,
-      newest: { version: nothingHeld, lineBytes: 0, patch: null },
+      newest: { version: noVersion, lineBytes: 0, patch: null },
       source: null,
       refused: [],
     });
@@ -851,7 +851,7 @@ class Turn {
     const said = this.#edit(link);
     if (this.#wouldSendCopy(link)) said.weWant = 'hello';
     const hello = helloFrom(this.state, said.weWant, !link.needsWhole);
-    said.announced = this.state.claim?.version ?? nothingHeld;
+    said.announced = this.state.claim?.version ?? noVersion;
     said.isModeUnsent = false;
     this.outputs.push({ do: 'say-hello', linkId, hello });
   }

@@ -15,14 +15,14 @@ import type { Json, Payload } from '../types.ts';
 export type RecoveryKeyPlace = 'out' | 'unknown' | { readonly keeper: string };
 
 // g[impl terms.key-place]
-/** `next` is this node's first payload with the recovery key; `held` is the node's previous payload, if any. */
-export function placeOfNewKey(held: Payload | null, next: Payload): RecoveryKeyPlace {
-  if (held === null) return 'unknown';
-  const couldLead = [held.leader_fp, ...(held.standby ?? []).map(({ leader_fp }) => leader_fp)];
+/** `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if any. */
+export function placeOfNewKey(current: Payload | null, next: Payload): RecoveryKeyPlace {
+  if (current === null) return 'unknown';
+  const couldLead = [current.leader_fp, ...(current.standby ?? []).map(({ leader_fp }) => leader_fp)];
   const isGranted =
     next.now === true ||
     [next, ...(next.standby ?? [])].some(({ leader_fp }) => !couldLead.includes(leader_fp));
-  return isGranted ? { keeper: held.leader_fp } : 'out';
+  return isGranted ? { keeper: current.leader_fp } : 'out';
 }
 
 /** Whether somebody has signed with the key, and so has it. */

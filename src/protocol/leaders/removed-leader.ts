@@ -24,10 +24,10 @@ export interface RemovedLeader {
 }
 
 // g[impl removal.recovery-key-origin]
-/** `next` is this node's first payload with the recovery key; `held` is the node's previous payload, if any. */
-export function recoveryKeyOrigin(held: Payload | null, next: Payload): RecoveryKeyOrigin {
+/** `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if any. */
+export function recoveryKeyOrigin(current: Payload | null, next: Payload): RecoveryKeyOrigin {
   const chain = chainOf(next);
-  const from = held === null ? 0 : Math.max(0, sharedTerms(held, next) - 1);
+  const from = current === null ? 0 : Math.max(0, sharedTerms(current, next) - 1);
   return { leaders: chain.slice(from), first: from === 0 ? (chain[0] ?? null) : null };
 }
 
@@ -41,21 +41,21 @@ interface RemovalMemory {
 }
 
 // g[impl removal.key-leads]
-/** The alarm after `next` has replaced `held`. */
+/** The alarm after `next` has replaced `current`. */
 export function removedLeaderAfter(
-  held: Payload,
+  current: Payload,
   next: Payload,
   memory: RemovalMemory,
 ): RemovedLeader | null {
   const { alarm } = memory;
-  const isRecovery = sharedTerms(held, next) === 0;
+  const isRecovery = sharedTerms(current, next) === 0;
   if (alarm !== null && !hasEnded(alarm, next, isRecovery)) return alarm;
-  for (const fingerprint of usurpers(held, next)) {
+  for (const fingerprint of usurpers(current, next)) {
     const removedAtSeq = memory.removedAtSeq(fingerprint);
     if (removedAtSeq === undefined) continue;
     const origin = memory.keyOrigin();
     // The operator has the key that the first leader made. A recovery on that node is expected only if a standby had taken the grove from it.
-    const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, held));
+    const isOperators = origin?.first === fingerprint && (!isRecovery || wasTakenFrom(fingerprint, current));
     const mayHaveRecoveryKey = origin === null || (origin.leaders.includes(fingerprint) && !isOperators);
     const label = next.members.find(({ fp }) => fp === fingerprint)?.label ?? null;
     return { fingerprint, label, removedAtSeq, mayHaveRecoveryKey, hasRecovered: isRecovery };
@@ -64,8 +64,8 @@ export function removedLeaderAfter(
 }
 
 /** Rank 0 is a hand-over. */
-function wasTakenFrom(fingerprint: string, held: Payload): boolean {
-  const successor = held.terms?.[chainOf(held).lastIndexOf(fingerprint) + 1];
+function wasTakenFrom(fingerprint: string, current: Payload): boolean {
+  const successor = current.terms?.[chainOf(current).lastIndexOf(fingerprint) + 1];
   return successor !== undefined && 'rank' in successor && successor.rank > 0;
 }
 
@@ -78,10 +78,10 @@ function hasEnded(
   return !chainOf(next).includes(fingerprint) && !next.members.some(({ fp }) => fp === fingerprint);
 }
 
-/** The leaders of `next` that did not get the grove from the leader of `held`. That leader may have invited a removed key again. */
-function usurpers(held: Payload, next: Payload): readonly string[] {
-  const shared = sharedTerms(held, next);
-  const ended = held.terms?.[shared];
+/** The leaders of `next` that did not get the grove from the leader of `current`. That leader may have invited a removed key again. */
+function usurpers(current: Payload, next: Payload): readonly string[] {
+  const shared = sharedTerms(current, next);
+  const ended = current.terms?.[shared];
   if (shared === 0) return chainOf(next);
   if (ended === undefined || !('issue' in ended)) return [];
   // The last common leader has led again if it has withdrawn the grant of its successor.
@@ -91,10 +91,10 @@ function usurpers(held: Payload, next: Payload): readonly string[] {
 }
 
 /** How many terms at the beginning of the two chains are the same. */
-function sharedTerms(held: Payload, next: Payload): number {
-  const length = Math.min(held.terms?.length ?? 1, next.terms?.length ?? 1);
+function sharedTerms(current: Payload, next: Payload): number {
+  const length = Math.min(current.terms?.length ?? 1, next.terms?.length ?? 1);
   let shared = 0;
-  while (shared < length && held.terms?.[shared]?.grant === next.terms?.[shared]?.grant) shared += 1;
+  while (shared < length && current.terms?.[shared]?.grant === next.terms?.[shared]?.grant) shared += 1;
   return shared;
 }
 

@@ -55,23 +55,23 @@ export function readRoster({ roster, signature, leader_key }: JsonObject): Roste
 }
 
 // g[impl capacity.roster]
-/** The capacity that a leader has signed. Undefined unless the sender is a member, in `held` or in a later roster. */
+/** The capacity that a leader has signed. Undefined unless the sender is a member, in `current` or in a later roster. */
 export function provenCapacity(
   { roster, signature, leader_key }: RosterMessage,
   fingerprint: string,
-  held: Payload,
+  current: Payload,
   verify: PayloadVerifier['verify'],
 ): number | undefined {
   const { capacity, grove_id, members, seq } = roster;
   const succession = readSuccession(roster);
-  if (grove_id !== held.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok)
+  if (grove_id !== current.grove_id || !isCapacity(capacity) || !isCount(seq) || !succession.ok)
     return undefined;
   // After a recovery this also rules out every chain of terms that does not begin with the recovery key.
-  const isAhead = isLater(versionOf(succession.value, seq, ''), versionOf(held, held.seq, ''));
+  const isAhead = isLater(versionOf(succession.value, seq, ''), versionOf(current, current.seq, ''));
   const isNewMember = isAhead && Array.isArray(members) && members.includes(fingerprint);
-  if (!isNewMember && !isListed(memberFingerprints(held), fingerprint)) return undefined;
+  if (!isNewMember && !isListed(memberFingerprints(current), fingerprint)) return undefined;
   const { terms } = succession.value;
-  const pins = pinsOf(held.leader_fp, held);
+  const pins = pinsOf(current.leader_fp, current);
   const mayLead =
     terms === undefined
       ? fingerprintOfKey(leader_key) === pins.founder

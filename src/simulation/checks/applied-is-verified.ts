@@ -15,18 +15,18 @@ export function appliedIsVerified(): Check {
   /** By payload object, signature and key: many nodes hold the same one. */
   const verdicts = new WeakMap<object, Map<string, string | null>>();
 
-  function judge(world: World, held: { payload: object; signature: string; leader_key: string | null }) {
-    const leaderKey = held.leader_key;
-    const known = verdicts.get(held.payload) ?? new Map<string, string | null>();
-    verdicts.set(held.payload, known);
-    const name = `${held.signature} ${held.leader_key}`;
+  function judge(world: World, current: { payload: object; signature: string; leader_key: string | null }) {
+    const leaderKey = current.leader_key;
+    const known = verdicts.get(current.payload) ?? new Map<string, string | null>();
+    verdicts.set(current.payload, known);
+    const name = `${current.signature} ${current.leader_key}`;
     const earlier = known.get(name);
     if (earlier !== undefined) return earlier;
-    const bytes = signedBytes(signatureDomains.payload, canonicalBytes(held.payload as never));
+    const bytes = signedBytes(signatureDomains.payload, canonicalBytes(current.payload as never));
     const verdict =
-      leaderKey === null || !mayLead(world, held.payload, leaderKey)
-        ? `holds a payload under the key ${held.leader_key}`
-        : verify(held.signature, bytes, leaderKey)
+      leaderKey === null || !mayLead(world, current.payload, leaderKey)
+        ? `holds a payload under the key ${current.leader_key}`
+        : verify(current.signature, bytes, leaderKey)
           ? null
           : 'holds a payload whose signature is not the leader’s';
     known.set(name, verdict);
@@ -39,8 +39,8 @@ export function appliedIsVerified(): Check {
       const version = node.version;
       if (version === null || node.process === null || looked.get(node.number) === version.hash) return null;
       looked.set(node.number, version.hash);
-      const held = node.process.system.cache.get(version);
-      return held === null ? `does not have payload ${version.seq} at hand` : judge(world, held.signed);
+      const current = node.process.system.cache.get(version);
+      return current === null ? `does not have payload ${version.seq} at hand` : judge(world, current.signed);
     },
     atEnd: (world) =>
       world.honest.flatMap((node) => {

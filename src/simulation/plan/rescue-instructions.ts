@@ -68,20 +68,20 @@ export function carryOutRescue(world: World, instruction: RescueInstruction): vo
 
 /** No program publishes such a payload, so it is written to the disk of the stopped node. */
 function signUnknown(world: World, node: SimulatedNode): void {
-  const held = node.store.membership();
+  const stored = node.store.membership();
   const nowMs = node.process?.clock.now() ?? 0;
-  if (held?.leaderFingerprint !== node.fingerprint) return;
+  if (stored?.leaderFingerprint !== node.fingerprint) return;
   node.crash();
-  const seq = held.current.seq + 1;
-  const { params, members } = payloadView(held.signed.payload);
+  const seq = stored.current.seq + 1;
+  const { params, members } = payloadView(stored.signed.payload);
   const odd = { name: 'zz-odd', kind: 'hologram', value: '' };
   const all = [...params.filter(({ name }) => name !== odd.name).map((param) => ({ ...param })), odd];
-  const json = { ...held.signed.payload, seq, created_at: formatTimestamp(nowMs), params: all, odd: true };
+  const json = { ...stored.signed.payload, seq, created_at: formatTimestamp(nowMs), params: all, odd: true };
   const { signed, digest } = signPayload(json, node.signer);
   node.store.commitPayload({
     ...{ role: 'leader', groveId: world.groveId, leaderFingerprint: node.fingerprint },
     ...{ leaderKey: signed.leader_key, signature: signed.signature, canonical: digest.canonical },
-    version: { ...held.current, seq, hash: digest.hash },
+    version: { ...stored.current, seq, hash: digest.hash },
     ...{ members, params: paramRows(payloadView(json)), removedFingerprints: [] },
     ...{ receivedAt: formatTimestamp(nowMs), revokesUs: false, replacesSameSeq: false },
   });

@@ -153,8 +153,8 @@ describe('a payload', () => {
     const member = nodes[1] as TestNode;
     peer.dial(member);
     peer.hello(member);
-    const held = member.store.membership()?.signed;
-    peer.say({ type: 'version', ...held });
+    const current = member.store.membership()?.signed;
+    peer.say({ type: 'version', ...current });
     const prunes = peer.received.filter(({ push }) => push === 'hello');
     expect(prunes).toHaveLength(1);
 

@@ -119,15 +119,15 @@ it('many machines that enrol together get their keys in parts, and an unusable p
 
 // g[verify secret.prepared] g[verify undone.new-key]
 it('a grove key that a lost invitation has exposed is replaced in parts', async () => {
-  const held = payloadAt(leader.seq);
-  const lost = { ...held, members: [...held.members, { fp: 'f'.repeat(64), label: 'invited' }] };
+  const current = payloadAt(leader.seq);
+  const lost = { ...current, members: [...current.members, { fp: 'f'.repeat(64), label: 'invited' }] };
   leader.store.noteReplaced({
-    seq: held.seq + 1,
+    seq: current.seq + 1,
     hash: 'a'.repeat(64),
     state: 'undone',
-    noticedAt: held.created_at,
+    noticedAt: current.created_at,
     heardFrom: null,
-    undone: undoneChanges(lost, held, held),
+    undone: undoneChanges(lost, current, current),
   });
   await leader.change({ kind: 'share-keys' });
   expect([wrapped(), readers()]).toEqual([

@@ -33,8 +33,8 @@ function watch({ system, clock, fingerprint: ownFingerprint }: TestNode): () => 
 }
 
 function lackKey({ system, context }: TestNode): boolean {
-  const held = context.standing === null ? null : system.cache.get(context.standing.version);
-  return held !== null && groveKeyOf(held.payload)?.keys.includes(null) === true;
+  const current = context.standing === null ? null : system.cache.get(context.standing.version);
+  return current !== null && groveKeyOf(current.payload)?.keys.includes(null) === true;
 }
 
 it('a node sets no timer while every member has the key of the secrets', async () => {
@@ -73,15 +73,15 @@ it('a member that joined after the secret was set gets the key with its first re
 it('a reserved key outlives other versions, but not the version that takes it', async () => {
   const leader = grove.node(1);
   await leader.found();
-  const held = () => {
+  const current = () => {
     const cached = leader.system.standing && leader.system.cache.get(leader.system.standing.version);
     assert(cached !== null, 'the node is in a grove');
     return cached.payload;
   };
-  const before = held();
+  const before = current();
   openReserve(before, null);
   for (const name of [password.name, 'other']) reserveOf(before)?.set(name, new Uint8Array(32));
   await leader.change({ ...password, for: [leader.fingerprint] }, { secretValue: 'hunter2' });
-  openReserve(held(), before);
-  expect([...(reserveOf(held())?.keys() ?? [])]).toEqual(['other']);
+  openReserve(current(), before);
+  expect([...(reserveOf(current())?.keys() ?? [])]).toEqual(['other']);
 });

@@ -152,12 +152,12 @@ describe('a fork', () => {
   /** A node that holds the other payload of the fork. */
   const swapped = { ...standing, version: theirs.version, signature: theirs.candidate.message.signature };
 
-  const cases: { readonly [which: string]: { from: Applier; offered: Offer; held: typeof ours } } = {
-    [smaller]: { from: started(), offered: theirs, held: ours },
+  const cases: { readonly [which: string]: { from: Applier; offered: Offer; current: typeof ours } } = {
+    [smaller]: { from: started(), offered: theirs, current: ours },
     [larger]: {
       from: started({ standing: swapped }),
       offered: offer({ seq: 42 }),
-      held: theirs.version,
+      current: theirs.version,
     },
   };
   const forkReported = (offered: Offer, held: { readonly hash: string }): Row => ({
@@ -173,15 +173,15 @@ describe('a fork', () => {
 
   // g[verify message.fork]
   it('stores both payloads as evidence, and keeps the stored one when its hash is smaller', () => {
-    const { from, offered, held } = cases.ours ?? expect.fail();
+    const { from, offered, current } = cases.ours ?? expect.fail();
     const keeping = judged(offered, from);
     expect(keeping.out).toEqual([
-      keeps({ kind: 'evidence', versions: [held, offered.version], fingerprint: second }),
+      keeps({ kind: 'evidence', versions: [current, offered.version], fingerprint: second }),
     ]);
     const forked = toLink({ kind: 'forked', version: offered.version });
     for (const end of ends) {
       const kept = leadTo(keeping.snapshot, end);
-      expect(kept.out).toEqual([forkReported(offered, held), forked]);
+      expect(kept.out).toEqual([forkReported(offered, current), forked]);
       const again = judged(offered, kept.snapshot);
       expect(leadTo(again.snapshot, { type: 'kept' }).out).toEqual([forked]);
     }
@@ -189,20 +189,20 @@ describe('a fork', () => {
 
   // g[verify leader.fork]
   it('moves to theirs when its hash is smaller, and is reported when that is in force', () => {
-    const { from, offered, held } = cases.theirs ?? expect.fail();
+    const { from, offered, current } = cases.theirs ?? expect.fail();
     const keeping = judged(offered, from);
     for (const end of ends) {
       const storing = leadTo(keeping.snapshot, end);
       expect(storing.out).toEqual([
         sentOn(offered),
-        stores(offered, { previous: held, replacesSameSeq: true }),
+        stores(offered, { previous: current, replacesSameSeq: true }),
       ]);
       const stored = leadTo(storing.snapshot, storedAs({ ...standing, version: offered.version }));
       expect(stored.out).toEqual([
         { to: 'parent', event: expect.objectContaining({ type: 'payload.applied' }) },
-        forkReported(offered, held),
+        forkReported(offered, current),
       ]);
-      expect(leadTo(storing.snapshot, full).out).toContainEqual(forkReported(offered, held));
+      expect(leadTo(storing.snapshot, full).out).toContainEqual(forkReported(offered, current));
     }
   });
 });

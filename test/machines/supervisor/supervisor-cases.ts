@@ -20,14 +20,14 @@ import { idleChildren, pair } from './with-links.ts';
 
 export const at = '2026-05-07T12:00:00Z';
 export const address = '10.0.0.2:7891';
-export const held = standingOf();
+export const current = standingOf();
 export const ledHere = standingOf({}, { role: 'leader' });
 
 export function inputOf(change: Partial<SupervisorInput> = {}): SupervisorInput {
   return {
     ownFingerprint: own,
     boot: '77',
-    standing: held,
+    standing: current,
     revoked: false,
     book: [],
     reports: ByFingerprint.of([]),
@@ -184,7 +184,7 @@ export const trust = (of: readonly string[], seq = 42) => ({
 export const trustLeader = (seq = 42) => ({
   to: 'endpoint',
   event: {
-    ...trust([held.leaderFingerprint], seq).event,
+    ...trust([current.leaderFingerprint], seq).event,
     farewell: { code: 0, reason: 'this node takes no links now' },
   },
 });
@@ -196,7 +196,7 @@ export const trustNobodyForGood = {
 export const dialNobody = { to: 'dialLoop', event: { type: 'membership.changed', members: [] } };
 export const dialLeader = {
   to: 'dialLoop',
-  event: { type: 'membership.changed', members: [held.leaderFingerprint] },
+  event: { type: 'membership.changed', members: [current.leaderFingerprint] },
 };
 export const heldStill = (standing: Standing) => ({
   to: 'applier',

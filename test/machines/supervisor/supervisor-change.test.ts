@@ -6,9 +6,9 @@ import { step, walk } from '../transition-rows.ts';
 import {
   applied,
   broken,
+  current,
   following,
   found,
-  held,
   inputOf,
   join,
   leave,
@@ -40,7 +40,7 @@ function change(next: JoinRequest | Found, ...events: Event[]) {
 // g[verify membership.instead]
 describe('a change of groves', () => {
   it.each([
-    ['a join', join, applied(held), following.value],
+    ['a join', join, applied(current), following.value],
     ['a founding', found, published(ledHere, { requestId: 'f' }), { member: 'leading' }],
   ])('by %s is answered when the node is in the next grove', (_title, next, end, value) => {
     const answers = [{ requestId: next.requestId, verdict: { ok: true } }];

@@ -13,11 +13,11 @@ import {
   broken,
   close,
   closed,
+  current,
   dialNobody,
   failed,
   following,
   greeted,
-  held,
   inputOf,
   join,
   joining,
@@ -34,7 +34,7 @@ import {
 } from './supervisor-cases.ts';
 import { pair } from './with-links.ts';
 
-const { members } = held;
+const { members } = current;
 
 describe('stopping', () => {
   // g[verify membership.stop]
@@ -124,7 +124,7 @@ describe('a child that fails', () => {
     expect([value, rows]).toEqual([
       linked.value,
       [
-        { to: 'bookkeeper', event: { type: 'store.compare', hash: held.version.hash } },
+        { to: 'bookkeeper', event: { type: 'store.compare', hash: current.version.hash } },
         forgiven,
         { stop: 'applier' },
         { spawn: 'applier', input: expect.anything() },
@@ -260,7 +260,7 @@ describe('a dial loop that is replaced', () => {
 
   // g[verify membership.supervision]
   it('dials the leader only once the node is revoked', () => {
-    expect(replaced(revoked)).toMatchObject([{ members: [held.leaderFingerprint] }]);
+    expect(replaced(revoked)).toMatchObject([{ members: [current.leaderFingerprint] }]);
   });
 });
 

@@ -1,10 +1,10 @@
 /** The supervisor and an operator's request to accept a parked payload with a number far ahead. */
 import { describe, expect, it } from 'vitest';
 import { step, walk } from '../transition-rows.ts';
-import { acceptJump, broken, following, held, leading, refusedWith, settled } from './supervisor-cases.ts';
+import { acceptJump, broken, current, following, leading, refusedWith, settled } from './supervisor-cases.ts';
 import { pair } from './with-links.ts';
 
-const { leaderFingerprint: leader_fp, groveId: grove_id } = held;
+const { leaderFingerprint: leader_fp, groveId: grove_id } = current;
 const accepting = walk(pair, following, acceptJump);
 
 describe('a wish to take a parked payload', () => {
@@ -30,7 +30,7 @@ describe('a wish to take a parked payload', () => {
     ]);
     const taken = { type: 'jump.settled', requestId: 'a', refusal: null } as const;
     const done = step(pair, passed.snapshot, taken);
-    const value = { grove_id, seq: 42, leader_fp, members_count: held.members.length };
+    const value = { grove_id, seq: 42, leader_fp, members_count: current.members.length };
     expect([settled(done.rows), done.changes]).toEqual([
       [{ type: 'request.settled', requestId: 'a', verdict: { ok: true, value } }],
       { accepting: null },

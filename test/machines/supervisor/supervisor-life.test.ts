@@ -10,13 +10,13 @@ import {
   applied,
   broken,
   close,
+  current,
   dialLeader,
   dialNobody,
   forgotten,
   found,
   founding,
   greeted,
-  held,
   heldStill,
   join,
   joining,
@@ -42,7 +42,7 @@ import {
 } from './supervisor-cases.ts';
 import { pair } from './with-links.ts';
 
-const { members } = held;
+const { members } = current;
 
 describe('founding', () => {
   // g[verify membership.founding]
@@ -156,8 +156,8 @@ describe('joining', () => {
 
   // g[verify membership.join]
   it('ends in following: links, trust and dialling follow the payload, and the invite’s addresses stay', () => {
-    const { value, rows, snapshot } = step(pair, reached, applied(held, { membersAdded: members }));
-    const { groveId: grove_id, leaderFingerprint: leader_fp } = held;
+    const { value, rows, snapshot } = step(pair, reached, applied(current, { membersAdded: members }));
+    const { groveId: grove_id, leaderFingerprint: leader_fp } = current;
     const saved = join.targets.map((target) => ({
       fingerprint: target.fingerprint,
       addresses: [{ address: target.address, source: 'configured' }],
@@ -168,7 +168,7 @@ describe('joining', () => {
     expect(rows.filter((row) => !('stop' in row))).toEqual([
       { emit: { type: 'grove.payload-applied', seq: 42, params_changed: [], members_changed: true } },
       trust(members),
-      stored(held),
+      stored(current),
       { to: 'dialLoop', event: { type: 'membership.changed', members } },
       { emit: { type: 'grove.peer-connected', fp: second, direction: 'outbound', address } },
       {
@@ -199,7 +199,7 @@ describe('joining', () => {
     const [first, third] = join.targets;
     const more = { ...join, targets: [first, { ...first, address: '192.0.2.7:7891' }, third] } as typeof join;
     const arrived = walk(pair, outside, more, joinReached, greeted('9', second));
-    const { rows } = step(pair, arrived, applied(held, { membersAdded: members }));
+    const { rows } = step(pair, arrived, applied(current, { membersAdded: members }));
     const events = rows.flatMap((row) => ('to' in row ? [row.event as ToDialLoop] : []));
     const sent = events.flatMap((event) => (event.type === 'membership.changed' ? (event.rows ?? []) : []));
     expect(sent.map(({ addresses }) => addresses.map(({ address: text }) => text))).toEqual([
@@ -236,7 +236,7 @@ describe('leaving', () => {
         lost,
         forgotten,
         dialNobody,
-        { emit: { type: 'grove.left', grove_id: held.groveId, actor: operator } },
+        { emit: { type: 'grove.left', grove_id: current.groveId, actor: operator } },
         { emit: { type: 'request.settled', requestId: 'l', verdict: { ok: true, value: {} } } },
         { to: 'dialLoop', event: { type: 'revocation.suspected', on: false } },
       ],

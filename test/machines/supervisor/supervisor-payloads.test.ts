@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest';
 import { leader } from '../../protocol/fixtures.ts';
 import { operator, second, standingOf } from '../grove-fixtures.ts';
 import { step } from '../transition-rows.ts';
-import { applied, held, leadingLinked, linked, published, sentOn, stored } from './supervisor-cases.ts';
+import { applied, current, leadingLinked, linked, published, sentOn, stored } from './supervisor-cases.ts';
 import { pair } from './with-links.ts';
 
-const { members } = held;
+const { members } = current;
 const next = standingOf({ seq: 43 });
 
 const rejection = { type: 'payload.rejected', fingerprint: second, detail: 'x' } as const;

@@ -4,12 +4,12 @@ import type { StoreReopened } from '../../../machines/events.ts';
 import { ByFingerprint, type RejoinRoute } from '../../../src/protocol/index.ts';
 import { second } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
-import { address, at, failed, following, held } from './supervisor-cases.ts';
+import { address, at, current, failed, following } from './supervisor-cases.ts';
 import { appRequest, pair } from './with-links.ts';
 
 const reopened: StoreReopened = {
   type: 'store.reopened',
-  standing: held,
+  standing: current,
   revoked: false,
   companions: [],
   book: [],
@@ -19,13 +19,13 @@ const reopened: StoreReopened = {
   healed: null,
 };
 const rejoinRoute: RejoinRoute = {
-  groveId: held.groveId,
+  groveId: current.groveId,
   isRevoked: false,
-  leaderFingerprint: held.leaderFingerprint,
+  leaderFingerprint: current.leaderFingerprint,
   leaderKey: null,
   recoveryKey: null,
-  beginner: held.leaderFingerprint,
-  confirmed: { seq: held.version.seq + 1, createdAt: at },
+  beginner: current.leaderFingerprint,
+  confirmed: { seq: current.version.seq + 1, createdAt: at },
   targets: [{ address, fingerprint: second }],
   callers: [],
 };

@@ -3,12 +3,12 @@ import { describe, expect, it } from 'vitest';
 import { operator, pinOf } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import {
+  current,
   failed,
   following,
   forgotten,
   found,
   founding,
-  held,
   join,
   joining,
   leading,
@@ -48,8 +48,8 @@ const leads = [
   'requirements_invalid',
   'this node leads its grove: hand it over first. With `--accept leader-leaves`, nobody can publish until a member takes over',
 ] as const;
-const leader_fp = held.leaderFingerprint;
-const grove_id = held.groveId;
+const leader_fp = current.leaderFingerprint;
+const grove_id = current.groveId;
 
 const elsewhere = { ...join, pin: pinOf({ groveId: '0b0f6c1e-0000-4000-8000-000000000000' }) };
 const learn = { type: 'addresses.learn' as const, requestId: 'a', actor: operator, targets: join.targets };
@@ -97,7 +97,7 @@ describe('where members are now', () => {
     lastSeenAt: null,
   }));
   const sent = { to: 'dialLoop', event: { type: 'addresses.told', rows } };
-  const value = { grove_id, seq: held.version.seq, leader_fp, already_member: true };
+  const value = { grove_id, seq: current.version.seq, leader_fp, already_member: true };
 
   // g[verify dial.told] g[verify membership.join-again]
   it.each([
@@ -134,7 +134,7 @@ describe('a change', () => {
       { publishing: ['p'] },
     ]);
     const unchanged = step(pair, passed.snapshot, { type: 'publish.unchanged', requestId: 'p' });
-    const value = { grove_id, seq: 42, leader_fp, members_count: held.members.length, unchanged: true };
+    const value = { grove_id, seq: 42, leader_fp, members_count: current.members.length, unchanged: true };
     expect([unchanged.rows, unchanged.changes]).toEqual([
       [{ emit: { type: 'request.settled', requestId: 'p', verdict: { ok: true, value } } }],
       { publishing: [] },

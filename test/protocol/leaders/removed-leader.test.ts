@@ -56,9 +56,9 @@ function alarms(
 
 // g[verify removal.key-leads]
 it('a removed leader does not hide behind a hand-over, or behind a recovery key of its own', () => {
-  const held = handed(start, leader, member);
-  const hidden = handed(after(held, leader, { kind: 'take-over' }), leader, other);
-  expect(alarms(leader, null, held, hidden, recovered(after(hidden, other, makeKey), other))).toEqual([
+  const current = handed(start, leader, member);
+  const hidden = handed(after(current, leader, { kind: 'take-over' }), leader, other);
+  expect(alarms(leader, null, current, hidden, recovered(after(hidden, other, makeKey), other))).toEqual([
     true,
     true,
   ]);
@@ -67,10 +67,13 @@ it('a removed leader does not hide behind a hand-over, or behind a recovery key 
 it('a recovery on a removed member is an alarm, which a second one ends unless that member made the key as a successor', () => {
   const taken = handed(start, leader, member);
   const withKey = after(taken, member, makeKey);
-  const [origin, held] = [recoveryKeyOrigin(taken, withKey), after(withKey, leader, { kind: 'take-over' })];
-  const twice = (by: Signer) => [recovered(held, by), recovered(recovered(held, by), by)];
-  expect(alarms(member, origin, held, ...twice(member))).toEqual([true, true]);
-  expect(alarms(other, origin, held, ...twice(other))).toEqual([true, false]);
+  const [origin, current] = [
+    recoveryKeyOrigin(taken, withKey),
+    after(withKey, leader, { kind: 'take-over' }),
+  ];
+  const twice = (by: Signer) => [recovered(current, by), recovered(recovered(current, by), by)];
+  expect(alarms(member, origin, current, ...twice(member))).toEqual([true, true]);
+  expect(alarms(other, origin, current, ...twice(other))).toEqual([true, false]);
 });
 
 it('a removed member that got the grove from the leader is no alarm, also on a node that missed its new invite', () => {
@@ -81,6 +84,8 @@ it('a replaced founder that comes back with a copy of the recovery key is an ala
   const withKey = after(start, leader, makeKey);
   const granted = after(withKey, leader, { kind: 'standby', add: true, fp: member.fingerprint });
   const taken = after(granted, member, { kind: 'take-over' });
-  for (const held of [taken, handed(withKey, leader, member), recovered(withKey, member)])
-    expect(alarms(leader, recoveryKeyOrigin(start, withKey), held, recovered(held, leader))).toEqual([true]);
+  for (const current of [taken, handed(withKey, leader, member), recovered(withKey, member)])
+    expect(alarms(leader, recoveryKeyOrigin(start, withKey), current, recovered(current, leader))).toEqual([
+      true,
+    ]);
 });

@@ -181,8 +181,8 @@ describe('a raised capacity', () => {
   // g[verify capacity.roster]
   it('has a roster that proves it only with a leader’s signature, for a present or later member', () => {
     const grove = fleet(raised);
-    const held = grove.payload;
-    const proves = (shown: Payload, signer = leader, fingerprint = late.fingerprint, own = held) => {
+    const current = grove.payload;
+    const proves = (shown: Payload, signer = leader, fingerprint = late.fingerprint, own = current) => {
       const read = parseMessage(encodeRoster(shown, signer.publicKey) ?? new Uint8Array());
       return (
         read.ok &&
@@ -205,7 +205,7 @@ describe('a raised capacity', () => {
       false,
     );
     expect(proves(invited, leader, late.fingerprint, grove.payload)).toBe(true);
-    expect(proves(invited, leader, late.fingerprint, { ...grove.payload, members: held.members })).toBe(
+    expect(proves(invited, leader, late.fingerprint, { ...grove.payload, members: current.members })).toBe(
       false,
     );
     expect(proves({ ...invited, seq: 99 })).toBe(false);

@@ -25,16 +25,16 @@ import {
 const [ourFp = ''] = fingerprints;
 const minute = 60_000;
 const held = examplePayload({ seq: 41 });
-const heldDigest = digestPayload(held);
-const heldSignature = versionOf(held).signature;
+const currentDigest = digestPayload(held);
+const currentSignature = versionOf(held).signature;
 
 const holding = (change: Partial<Holding> = {}): Holding => ({
   fingerprint: ourFp,
   leaderFingerprint: leader.fingerprint,
   leaderKey: leader.publicKey,
   groveId,
-  version: { seq: 41, hash: heldDigest.hash },
-  signature: heldSignature,
+  version: { seq: 41, hash: currentDigest.hash },
+  signature: currentSignature,
   ...change,
 });
 const joining: Partial<Holding> = {
@@ -177,7 +177,7 @@ describe('judgeVerified', () => {
   it('keeps the smaller hash of two payloads under one number, whichever came first', () => {
     const twin = { seq: 41, params: [] };
     const twinDigest = digestPayload(examplePayload(twin));
-    const keep = twinDigest.hash < heldDigest.hash ? 'theirs' : 'ours';
+    const keep = twinDigest.hash < currentDigest.hash ? 'theirs' : 'ours';
     expect(judge(twin)).toMatchObject({ kind: 'fork', keep, version: { seq: 41, hash: twinDigest.hash } });
     const otherSide = { version: { seq: 41, hash: twinDigest.hash } };
     expect(judge({ seq: 41 }, { ours: otherSide })).toMatchObject({

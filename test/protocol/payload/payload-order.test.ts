@@ -47,21 +47,21 @@ describe('the order of payloads', () => {
 
   // g[verify terms.order]
   it('puts recoveries, issues, takeovers and ranks before numbers', () => {
-    const held = (text: string | undefined, seq: number): VersionId => {
+    const current = (text: string | undefined, seq: number): VersionId => {
       return text === undefined ? { seq, hash: one } : { seq, hash: one, termChain: text };
     };
     const ascending = [
-      held(undefined, 9),
-      held(undefined, 10),
-      held(`/1.2.${one}/1`, 5),
-      held(`/1.1.${two}/1`, 5),
-      held(`/1.1.${one}/1`, 5),
-      held(`/1.1.${one}/2`, 3),
-      held(`/1.1.${one}/2.0.${two}/1`, 2),
-      held('/2', 1),
-      held(`0.${two}/9`, 1),
-      held(`0.${one}/1`, 1),
-      held(`1.${three}/1`, 1),
+      current(undefined, 9),
+      current(undefined, 10),
+      current(`/1.2.${one}/1`, 5),
+      current(`/1.1.${two}/1`, 5),
+      current(`/1.1.${one}/1`, 5),
+      current(`/1.1.${one}/2`, 3),
+      current(`/1.1.${one}/2.0.${two}/1`, 2),
+      current('/2', 1),
+      current(`0.${two}/9`, 1),
+      current(`0.${one}/1`, 1),
+      current(`1.${three}/1`, 1),
     ];
     const sorted = [...ascending].reverse().sort((a, b) => (isLater(a, b) ? 1 : -1));
     expect(sorted).toEqual(ascending);

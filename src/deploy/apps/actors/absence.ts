@@ -75,9 +75,9 @@ export class Absence {
     if (earlier !== undefined && !this.#mayGiveWay(earlier)) return;
     whenStoreFails(
       () => {
-        const held = store.inForce()?.payload;
-        if (earlier !== undefined && seq <= (held?.seq ?? 0)) return;
-        const greeting = { seq, isLeader: fingerprint === held?.leader_fp, atMs: clock.now() };
+        const current = store.inForce()?.payload;
+        if (earlier !== undefined && seq <= (current?.seq ?? 0)) return;
+        const greeting = { seq, isLeader: fingerprint === current?.leader_fp, atMs: clock.now() };
         const restore = store.note(restoreNote);
         if (restore != null && restore.greeting?.atMs === earlier?.atMs)
           store.keepNotes(restoreNote.of({ ...restore, greeting }));
@@ -108,9 +108,9 @@ export class Absence {
     const waitedMs = clock.monotonicMs() - this.#startedMs;
     if (greeting === undefined)
       return awaitsPeer(store, row) || (waitedMs < greetingMs && awaitedRestore(store, row) !== null);
-    const heldSeq = store.inForce()?.payload.seq ?? 0;
+    const currentSeq = store.inForce()?.payload.seq ?? 0;
     const greetedMs = Math.min(waitedMs, Math.abs(clock.now() - greeting.atMs));
-    return greeting.seq > heldSeq && greetedMs < versionMs && this.#isRecent(greeting);
+    return greeting.seq > currentSeq && greetedMs < versionMs && this.#isRecent(greeting);
   }
 
   // g[impl window.restored]
@@ -138,8 +138,8 @@ export class Absence {
 
   #wasMissed(greeting: FirstGreeting | undefined, seq: number, isDatedEarlier: () => boolean): boolean {
     // A peer may claim any number, so its claim counts only once this node holds that version.
-    const heldSeq = this.#ports.store.inForce()?.payload.seq ?? 0;
-    if (greeting !== undefined && seq <= greeting.seq && greeting.seq <= heldSeq) return true;
+    const currentSeq = this.#ports.store.inForce()?.payload.seq ?? 0;
+    if (greeting !== undefined && seq <= greeting.seq && greeting.seq <= currentSeq) return true;
     return greeting?.isLeader !== true && isDatedEarlier();
   }
 }

@@ -32,8 +32,8 @@ export function paramsDeriver(needs: Needs<'cache', 'verifier' | 'signer'>) {
     const [digest, mask] = field;
     const known = byDigest.get(digest);
     if (known !== undefined) return withChunks(report, known);
-    const held = needs.cache.get(standing.version);
-    const definitions = held === null ? [] : [...assignedApps(held.payload, author)];
+    const current = needs.cache.get(standing.version);
+    const definitions = current === null ? [] : [...assignedApps(current.payload, author)];
     const assigned = definitions.flatMap(([param, text]) => {
       const [app, definition] = [appOfParam(param), verifier.unverified(text)];
       return app === null ? [] : [{ app, declared: definition && declaredParams(definition) }];

@@ -8,8 +8,8 @@ import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../index.ts';
 import { groveSigners } from './grove-signers.ts';
 
 export function hasSignedApps(node: DeployNode): boolean {
-  const held = versionOf(node);
-  return held.ok && usesApps(held.value);
+  const current = versionOf(node);
+  return current.ok && usesApps(current.value);
 }
 
 // i[impl signers.older-list]

@@ -69,11 +69,11 @@ export function keepWhatRan(store: DeployNodeStore, record: NodeRecord): readonl
 
 /** Catching up needs a peer to send the recorded version, and a record at least as recent as the backup. */
 function canCatchUp(store: DeployNodeStore, way: RejoinRoute): boolean {
-  const held = store.inForce();
+  const inForce = store.inForce();
   return (
-    held?.payload.grove_id === way.groveId &&
-    (way.hasPeers ?? held.payload.members.length > 1) &&
-    !isLater(held.current, confirmedVersion(way))
+    inForce?.payload.grove_id === way.groveId &&
+    (way.hasPeers ?? inForce.payload.members.length > 1) &&
+    !isLater(inForce.current, confirmedVersion(way))
   );
 }
 

@@ -74,12 +74,12 @@ export const filesMethods = {
     run: async (call, { source, from, is_later_round }) => {
       const begun =
         refuseUnlessLeader(call) ?? (await call.node.system.uploads.begin(source, from, is_later_round));
-      const held = versionOf(call.node);
-      if (!held.ok) return held;
+      const current = versionOf(call.node);
+      if (!current.ok) return current;
       if (begun.ok)
-        return { ok: true, value: { ...begun.value, packing: { grove_id: held.value.grove_id } } };
+        return { ok: true, value: { ...begun.value, packing: { grove_id: current.value.grove_id } } };
       if (begun.reason.details?.missing_bytes === undefined) return begun;
-      const is_named = namedSources(held.value).some(({ sha256 }) => sha256 === source.sha256);
+      const is_named = namedSources(current.value).some(({ sha256 }) => sha256 === source.sha256);
       return { ok: false, reason: { ...begun.reason, details: { ...begun.reason.details, is_named } } };
     },
   }),
@@ -104,9 +104,9 @@ export const filesMethods = {
 };
 
 function refuseUnlessLeader(call: DeployCaller): Refused | null {
-  const held = versionOf(call.node);
-  if (!held.ok) return held;
-  const { leader_fp } = held.value;
+  const current = versionOf(call.node);
+  if (!current.ok) return current;
+  const { leader_fp } = current.value;
   if (leader_fp === call.node.ownFingerprint) return null;
   return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', leader_fp).reason) };
 }

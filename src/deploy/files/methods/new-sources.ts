@@ -40,13 +40,13 @@ export function newSources(node: DeployNode, change: Change): readonly NewSource
     kind === 'app' && sourcesInText(value).length > 0 ? [plainValue(kind, value)] : [],
   );
   if (values.length === 0) return [];
-  const held = versionOf(node);
-  if (!held.ok || held.value.leader_fp !== node.ownFingerprint) return [];
-  const named = new Set(namedSources(held.value).map(({ sha256 }) => sha256));
+  const current = versionOf(node);
+  if (!current.ok || current.value.leader_fp !== node.ownFingerprint) return [];
+  const named = new Set(namedSources(current.value).map(({ sha256 }) => sha256));
   return [...new Set(values)].flatMap((value) => {
     const file = assignedDefinition(value);
     if (!file.ok) return [];
-    const digest = definitionIn(held.value, value)?.digest;
+    const digest = definitionIn(current.value, value)?.digest;
     return Object.entries(file.definition.sources ?? {})
       .filter(([, { sha256 }]) => !named.has(sha256))
       .map(([path, source]) => ({ app: file.definition.name, digest, path, source }));

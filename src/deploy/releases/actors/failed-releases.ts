@@ -41,20 +41,20 @@ export function releaseNotesAfter(
   return judged.length === 0 ? {} : failedReleasesNote.of(failedReleases(sources, before, judged));
 }
 
-/** The noted digests, oldest first, corrected by what the reports say now about these definitions of `held`. */
+/** The noted digests, oldest first, corrected by what the reports say now about these definitions of `current`. */
 export function failedReleases(
   sources: ReportSources,
-  held: Payload,
+  current: Payload,
   judged: readonly Value[],
 ): readonly string[] {
   const failed = new Set(sources.store.note(failedReleasesNote));
   for (const [name, values] of groupedBy(judged, (one) => one.name)) {
-    const witnesses = [...witnessesOf(sources, held, appOfParam(name) ?? name).values()];
+    const witnesses = [...witnessesOf(sources, current, appOfParam(name) ?? name).values()];
     const [running, blamed] = [
       new Set(witnesses.map((one) => one.runs)),
       new Set(witnesses.map((one) => one.failedWith)),
     ];
-    for (const digest of values.flatMap(({ value }) => definitionIn(held, value)?.digest ?? [])) {
+    for (const digest of values.flatMap(({ value }) => definitionIn(current, value)?.digest ?? [])) {
       if (running.has(shortDigest(digest))) failed.delete(digest);
       else if (blamed.has(shortDigest(digest))) failed.add(digest);
     }

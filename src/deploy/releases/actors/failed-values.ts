@@ -101,8 +101,8 @@ function gainedValues(from: Payload, to: Payload, names: ReadonlySet<string>): r
 }
 
 /** Whether a member had the value, from the same place and not on trial, in the version that it has reported. */
-function valueReader({ store }: Ports, held: Payload, names: ReadonlySet<string>) {
-  const versions = new Map<number, Payload | null>([[held.seq, withOnly(held, names)]]);
+function valueReader({ store }: Ports, current: Payload, names: ReadonlySet<string>) {
+  const versions = new Map<number, Payload | null>([[current.seq, withOnly(current, names)]]);
   return (fingerprint: string, seq: number, value: Value): boolean => {
     if (!versions.has(seq) && versions.size <= earlierReadMax) {
       const stored = store.payloadAt(seq);

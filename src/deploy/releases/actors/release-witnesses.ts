@@ -14,15 +14,15 @@ export interface ReportSources {
 /** By fingerprint, without the members that do not have the app. */
 export function witnessesOf(
   { store, reportOf }: ReportSources,
-  held: Payload,
+  current: Payload,
   app: string,
 ): ReadonlyMap<string, Witness> {
-  const definitionFor = reportedDefinitions(store, held);
-  const oldestSeq = oldestOpenSeq(store.releases.record(app) ?? noAppRecord, app, held);
-  const reports = held.members.flatMap(({ fp }) => {
+  const definitionFor = reportedDefinitions(store, current);
+  const oldestSeq = oldestOpenSeq(store.releases.record(app) ?? noAppRecord, app, current);
+  const reports = current.members.flatMap(({ fp }) => {
     const report = reportOf(fp)?.report;
     // A restored leader does not know what a later version has assigned.
-    return report && report.seq <= held.seq ? [{ fp, report }] : [];
+    return report && report.seq <= current.seq ? [{ fp, report }] : [];
   });
   const witnesses = new Map<string, Witness>();
   for (const { fp, report } of reports.sort((left, right) => right.report.seq - left.report.seq)) {

@@ -37,8 +37,8 @@ export const releasesMethods = {
     params: () => z.strictObject({ app: paramNameSchema }),
     result: result<{ readonly app: string; readonly releases: readonly Release[] }>(),
     run: async ({ node }, { app }) => {
-      const held = versionOf(node);
-      return held.ok ? { ok: true, value: { app, releases: await releasesOf(node, app) } } : held;
+      const current = versionOf(node);
+      return current.ok ? { ok: true, value: { app, releases: await releasesOf(node, app) } } : current;
     },
   }),
   /** Publishes the values of an earlier version again. Changing groups needs `admin`. */

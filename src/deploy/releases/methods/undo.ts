@@ -49,7 +49,7 @@ type Outcome = Promise<Result<Published, Refusal>>;
 interface ThreeVersions {
   readonly before: Payload;
   readonly after: Payload;
-  readonly held: Payload;
+  readonly current: Payload;
 }
 
 /** Versions that are searched first. */
@@ -61,23 +61,23 @@ export async function undoVersion(
   request: UndoRequest,
 ): Promise<Result<Undone, Refusal>> {
   const { node } = call;
-  const held = versionOf(node);
-  if (!held.ok) return held;
-  const { leader_fp } = held.value;
+  const current = versionOf(node);
+  if (!current.ok) return current;
+  const { leader_fp } = current.value;
   if (leader_fp !== node.ownFingerprint)
     return {
       ok: false,
       reason: namingTheLeader(call, refusalOf('not-leader', leader_fp).reason),
     };
-  const seq = await meantVersion(node, held.value, request);
+  const seq = await meantVersion(node, current.value, request);
   if (!seq.ok) return seq;
   // Publishes only on top of the compared version, so that a simultaneous change is not half undone.
   const options = {
     ...request,
-    expect_seq: request.expect_seq ?? held.value.seq,
+    expect_seq: request.expect_seq ?? current.value.seq,
     message: request.message ?? `Undo version ${seq.value}`,
   };
-  const published = await undo(call, held.value, seq.value, options);
+  const published = await undo(call, current.value, seq.value, options);
   if (!published.ok) return published;
   if (published.value.changes.length > 0)
     return { ok: true, value: { ...published.value, undone: seq.value } };
@@ -86,7 +86,7 @@ export async function undoVersion(
 
 async function meantVersion(
   node: DeployNode,
-  held: Payload,
+  current: Payload,
   { seq, failed_on }: UndoRequest,
 ): Promise<Result<number, Refusal>> {
   if (failed_on === undefined) {
@@ -94,10 +94,10 @@ async function meantVersion(
     const newest =
       (await entriesOf(node, recentMax)).find(mayBeMeant) ??
       (await entriesOf(node, historyVersionsMax)).find(mayBeMeant);
-    return { ok: true, value: newest?.seq ?? held.seq };
+    return { ok: true, value: newest?.seq ?? current.seq };
   }
   if (seq !== undefined) return refuseField('failed_on', 'not together with seq');
-  const member = new Names(held).member(failed_on);
+  const member = new Names(current).member(failed_on);
   if (!member.ok) return member;
   const failed = await failedOn(node, member.value);
   return failed === null
@@ -129,7 +129,7 @@ function isByPerson({ actor, changes, leader, retry }: HistoryEntry): boolean {
 
 const ownSteps: readonly string[] = ['trial-asked', 'trial-widened', 'trial-aborted'];
 
-async function undo(call: DeployCaller, held: Payload, seq: number, options: UndoRequest): Outcome {
+async function undo(call: DeployCaller, current: Payload, seq: number, options: UndoRequest): Outcome {
   const { node } = call;
   const after = versionOf(node, seq);
   if (!after.ok) return after;
@@ -143,8 +143,8 @@ async function undo(call: DeployCaller, held: Payload, seq: number, options: Und
   if (!before.ok) return before;
   const isAfterGap = followsGap(entry, previous);
   const trial = trialOf(entry, isAfterGap);
-  if (trial !== undefined) return undoTrial(call, held, trial, options);
-  if (isAfterGap) return refuseGap(call.node, held, seq, previous);
+  if (trial !== undefined) return undoTrial(call, current, trial, options);
+  if (isAfterGap) return refuseGap(call.node, current, seq, previous);
   if (!changesSettings(entry)) {
     const recent = await entriesOf(node, recentMax);
     const last = recent.find(changesSettings);
@@ -158,16 +158,16 @@ async function undo(call: DeployCaller, held: Payload, seq: number, options: Und
     );
   }
   const renamed = renameBetween(before.value, after.value);
-  if (renamed !== null && held.groups?.some(({ name }) => name === renamed.to))
+  if (renamed !== null && current.groups?.some(({ name }) => name === renamed.to))
     return renameGroup(call, { ...options, group: renamed.to, name: renamed.from });
-  return undoSettings(call, { before: before.value, after: after.value, held }, options);
+  return undoSettings(call, { before: before.value, after: after.value, current }, options);
 }
 
 // i[impl settings.undo-gap]
-function refuseGap({ clock }: DeployView, held: Payload, seq: number, previous: HistoryEntry): Refused {
+function refuseGap({ clock }: DeployView, current: Payload, seq: number, previous: HistoryEntry): Refused {
   const { seq: previous_seq, created_at } = previous;
   const age = spanText(clock.now() - (parseTimestamp(created_at) ?? 0));
-  const trial = held.trial === undefined ? '' : '. `seedling-ctl trial abort` ends the running trial';
+  const trial = current.trial === undefined ? '' : '. `seedling-ctl trial abort` ends the running trial';
   return refuse(
     'not_found',
     `this leader lacks version ${seq - 1}, so it cannot tell what version ${seq} changed. Publish the values that you want with \`set\` or \`apply\`. Or take one param back to version ${previous_seq}, which is ${age} old (${created_at}), with \`seedling-ctl revert ${previous_seq} NAME\`${trial}`,
@@ -191,15 +191,15 @@ function changesSettings({ changes }: HistoryEntry): boolean {
 }
 
 /** Every step of a trial stands for the tried change. */
-async function undoTrial(call: DeployCaller, held: Payload, id: number, options: UndoRequest): Outcome {
-  if (held.trial?.id === id || held.displaced?.id === id)
+async function undoTrial(call: DeployCaller, current: Payload, id: number, options: UndoRequest): Outcome {
+  if (current.trial?.id === id || current.displaced?.id === id)
     return publishChange(call, { kind: 'trial', id, step: 'abort' }, options);
   const promotion = (await entriesOf(call.node, historyVersionsMax)).find(
     (entry) =>
       changesSettings(entry) &&
       entry.changes.some((change) => change.change === 'trial-promoted' && change.trial === id),
   );
-  if (promotion !== undefined) return undo(call, held, promotion.seq, options);
+  if (promotion !== undefined) return undo(call, current, promotion.seq, options);
   return nothingToUndo(`trial ${id} was aborted, which took its values back`);
 }
 
@@ -213,8 +213,8 @@ function nothingToUndo(why: string): Refused {
 
 async function undoSettings(call: DeployCaller, versions: ThreeVersions, options: UndoRequest): Outcome {
   const { node } = call;
-  const { before, after, held } = versions;
-  const [whole, since] = [versionsOf(before, held), versionsOf(after, held)];
+  const { before, after, current } = versions;
+  const [whole, since] = [versionsOf(before, current), versionsOf(after, current)];
   const keyNow = ({ name, on }: Place) =>
     placeKey(placeOf({ name, on: since.successors.get(on ?? '') ?? on }));
   const changed = new Set(differencesOf(node, versionsOf(before, after)).map(({ place }) => keyNow(place)));
@@ -225,9 +225,9 @@ async function undoSettings(call: DeployCaller, versions: ThreeVersions, options
   const left = [
     ...byPlace([
       ...open.filter((difference) => !taken.includes(difference)).map(({ place }) => place),
-      ...renamedPlaces(after, held).filter((place) => changed.has(placeKey(place))),
+      ...renamedPlaces(after, current).filter((place) => changed.has(placeKey(place))),
     ]).values(),
-  ].map((place) => describePlace(held, place));
+  ].map((place) => describePlace(current, place));
 
   const secretValues: string[] = [];
   for (const { place, was } of taken) {
@@ -237,7 +237,7 @@ async function undoSettings(call: DeployCaller, versions: ThreeVersions, options
     if (text === null)
       return refuse(
         'requirements_invalid',
-        `this node cannot open the earlier value of ${describePlace(held, place)}: set it again, and then undo the rest`,
+        `this node cannot open the earlier value of ${describePlace(current, place)}: set it again, and then undo the rest`,
       );
     secretValues.push(text);
   }
@@ -252,13 +252,13 @@ async function undoSettings(call: DeployCaller, versions: ThreeVersions, options
     );
   const staying = all.filter((difference) => !taken.includes(difference));
   const objections = [
-    ...(await refuseFailedReleases(node, held, values.set, options)),
-    refuseSplitPair(node, { earlier: before, held }, values.set, staying),
+    ...(await refuseFailedReleases(node, current, values.set, options)),
+    refuseSplitPair(node, { earlier: before, current }, values.set, staying),
   ];
   const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues, objections };
   const published = await publishWayBack(
     call,
-    held,
+    current,
     planned,
     isEmpty ? { ...options, dry_run: true } : options,
   );
@@ -273,17 +273,17 @@ async function undoSettings(call: DeployCaller, versions: ThreeVersions, options
  * Places of `after` whose group is gone, while a new group has their param. The group may only have been renamed, so these values
  * may still be in force.
  */
-function renamedPlaces(after: Payload, held: Payload): readonly Place[] {
+function renamedPlaces(after: Payload, current: Payload): readonly Place[] {
   const has = ({ groups = [] }: Payload, { on }: Place) => groups.some(({ name }) => name === on);
   const onlyIn = (one: Payload, other: Payload) =>
     (one.values ?? []).filter((value) => has(one, value) && !has(other, value));
-  const moved = new Set(onlyIn(held, after).map(({ name }) => name));
-  return onlyIn(after, held).filter(({ name }) => moved.has(name));
+  const moved = new Set(onlyIn(current, after).map(({ name }) => name));
+  return onlyIn(after, current).filter(({ name }) => moved.has(name));
 }
 
 /** A group that the undone version created is deleted only if no later version gave the group a member or a value. */
 function undoGroups(
-  { before, after, held }: ThreeVersions,
+  { before, after, current }: ThreeVersions,
   successors: ReadonlyMap<string, string>,
   unset: readonly Place[],
 ): Required<Pick<SettingsEdit, 'groups' | 'dropGroups'>> {
@@ -295,14 +295,14 @@ function undoGroups(
   const gone = new Set(unset.map(placeKey));
   const inUse = new Set(
     [
-      ...(held.values ?? []).filter((value) => !gone.has(placeKey(value))),
-      ...(withAllTried(held).trial?.set ?? []),
+      ...(current.values ?? []).filter((value) => !gone.has(placeKey(value))),
+      ...(withAllTried(current).trial?.set ?? []),
     ].map(({ on }) => on),
   );
   const lists = new Map<string, readonly string[]>();
   const dropGroups: string[] = [];
   for (const name of new Set([...was.keys(), ...became.keys()])) {
-    const present = held.groups?.find((group) => group.name === name)?.members;
+    const present = current.groups?.find((group) => group.name === name)?.members;
     // A later version removed the group.
     if (present === undefined && became.has(name)) continue;
     const staying = (present ?? []).filter((fp) => was.get(name)?.has(fp) || !became.get(name)?.has(fp));
@@ -310,7 +310,7 @@ function undoGroups(
     if (!was.has(name) && staying.length === 0 && !inUse.has(name)) dropGroups.push(name);
     else lists.set(name, [...staying, ...returning]);
   }
-  return { groups: editGroups(held, lists), dropGroups };
+  return { groups: editGroups(current, lists), dropGroups };
 }
 
 /** Newest first, without the versions that were set aside. */

@@ -63,41 +63,41 @@ export const noAppRecord: AppRecord = { places: [], names: [] };
 /** The newest names stay without an entry too, because a member that is off or held may still run an older release. */
 const namesMax = 100;
 
-/** The record with the evidence about the releases that `held` has in force. */
+/** The record with the evidence about the releases that `current` has in force. */
 export function withEvidence(
   record: AppRecord,
   app: string,
-  held: Payload,
+  current: Payload,
   evidence: ReleaseEvidence,
 ): AppRecord {
-  const levels = new AppLevels(held, app);
+  const levels = new AppLevels(current, app);
   const judged = (level: string, place: PlaceRecord) =>
     evidence
       ? withReports(
           place,
           levels.members(level).map(({ fp, label }) => ({ label, ...evidence.get(fp) })),
         )
-      : withoutReports(place, held.seq);
+      : withoutReports(place, current.seq);
   return { ...record, places: record.places.map(([level, place]) => [level, judged(level, place)]) };
 }
 
 /** Reports judge only the releases that are assigned, or that nobody has run yet. Returns the first version with such a release. */
-export function oldestOpenSeq(record: AppRecord, app: string, held: Payload): number {
-  const values = appValues(held).filter(({ name }) => name === paramOfApp(app));
-  const assigned = values.flatMap(({ value }) => definitionIn(held, value) ?? []);
+export function oldestOpenSeq(record: AppRecord, app: string, current: Payload): number {
+  const values = appValues(current).filter(({ name }) => name === paramOfApp(app));
+  const assigned = values.flatMap(({ value }) => definitionIn(current, value) ?? []);
   const open = [...assigned, ...recordedEntries(record).filter(({ standing }) => standing === 'never-ran')];
   const since = new Map(record.names.map(({ digest, since_seq }) => [digest, since_seq]));
-  return Math.min(held.seq, ...open.map(({ digest }) => since.get(digest) ?? 0));
+  return Math.min(current.seq, ...open.map(({ digest }) => since.get(digest) ?? 0));
 }
 
 /** The list of a level, or the one that the level inherits. */
-export function placeRecordAt(record: AppRecord, app: string, held: Payload, level = ''): PlaceRecord {
-  return new AppLevels(held, app).nearest(new Map(record.places), level);
+export function placeRecordAt(record: AppRecord, app: string, current: Payload, level = ''): PlaceRecord {
+  return new AppLevels(current, app).nearest(new Map(record.places), level);
 }
 
 /** Whether the app's values on two levels concern a common member. */
-export function shareMembers(held: Payload, app: string, level = '', other = ''): boolean {
-  const levels = new AppLevels(held, app);
+export function shareMembers(current: Payload, app: string, level = '', other = ''): boolean {
+  const levels = new AppLevels(current, app);
   const members = new Set(levels.members(level));
   return level === other || levels.members(other).some((member) => members.has(member));
 }

@@ -11,11 +11,11 @@ export function laterLevels(before: Payload, after: Payload): ReadonlyMap<string
 }
 
 /** A new machine with the label of a member that is gone has replaced that member. */
-export function successorsIn(earlier: Payload, held: Payload) {
+export function successorsIn(earlier: Payload, current: Payload) {
   const listed = new Set(earlier.members.map(({ fp }) => fp));
-  const staying = new Set(held.members.map(({ fp }) => fp));
+  const staying = new Set(current.members.map(({ fp }) => fp));
   const added = new Map(
-    held.members.filter(({ fp }) => !listed.has(fp)).map(({ fp, label }) => [label.toLowerCase(), fp]),
+    current.members.filter(({ fp }) => !listed.has(fp)).map(({ fp, label }) => [label.toLowerCase(), fp]),
   );
   const newcomers = new Set([...staying].filter((fp) => !listed.has(fp)));
   const successors = new Map<string, string>();

@@ -41,8 +41,8 @@ function judgeMembers(
   const { supervisor, reporter } = node;
   const notices = noticesOf(supervisor.system);
   const { standing, degraded, ownFingerprint } = notices.supervisor;
-  const held = standing === null ? null : node.cache.get(standing.version);
-  if (standing === null || held === null) return null;
+  const current = standing === null ? null : node.cache.get(standing.version);
+  if (standing === null || current === null) return null;
   const { versions, startedMs, newTerm } = reporter;
   const nowMs = clock.monotonicMs();
   const newest = versions.findLast(({ hash }) => hash === standing.version.hash) ?? {
@@ -53,7 +53,7 @@ function judgeMembers(
   const { details, ...facts } = reporter.account(standing.version, degraded !== null);
   return judgeGrove({
     ownFingerprint,
-    payload: held.payload,
+    payload: current.payload,
     wanted: { newest, versions },
     own: { ...facts, ...detailFields(details, Number.POSITIVE_INFINITY) },
     relay: notices.reports ?? { known: ByFingerprint.of([]), lost: [] },

@@ -35,14 +35,14 @@ export async function retryApps(
     ...options
   }: ChangeOptions & { readonly app?: string | undefined; readonly on?: string | undefined },
 ): Promise<Result<Retried, Refusal>> {
-  const held = versionOf(call.node);
-  if (!held.ok) return held;
-  const level = new Names(held.value).level(on);
+  const current = versionOf(call.node);
+  if (!current.ok) return current;
+  const level = new Names(current.value).level(on);
   if (!level.ok) return level;
   const unknown = app === undefined ? null : await unknownApp(call, app);
   const scope = { ...(app !== undefined && { app }), ...level.value };
   const members = await retriedMembers(call.node, scope);
-  return publishRetry(call, held.value, scope, members, options, [
+  return publishRetry(call, current.value, scope, members, options, [
     unknown && guarded('unknown-app', unknown),
   ]);
 }
@@ -53,9 +53,9 @@ export async function restartApp(
   call: DeployCaller,
   { app, on, ...options }: AppRequest,
 ): Promise<Result<Restarted, Refusal>> {
-  const held = versionOf(call.node);
-  if (!held.ok) return held;
-  const level = new Names(held.value).level(on);
+  const current = versionOf(call.node);
+  if (!current.ok) return current;
+  const level = new Names(current.value).level(on);
   if (!level.ok) return level;
   const scope = { app, ...level.value, restart: true as const };
   const members = await restartedMembers(call.node, scope);
@@ -74,7 +74,7 @@ export async function restartApp(
         `${labels} ${off.length === 1 ? 'is' : 'are'} off. A member restarts ${app} when it is back, and after a boot only in the app's window, if it has one.`,
     ),
   );
-  const restart = { text: describeRetry(scope, held.value), ...members.value };
+  const restart = { text: describeRetry(scope, current.value), ...members.value };
   return {
     ok: true,
     value: { seq: published.value.seq, changes: [], restart, ...(notes.length > 0 && { notes }) },
@@ -87,9 +87,9 @@ export async function resumeApp(
   call: DeployCaller,
   { app, on, ...options }: AppRequest,
 ): Promise<Result<Resumed, Refusal>> {
-  const held = versionOf(call.node);
-  if (!held.ok) return held;
-  const level = new Names(held.value).level(on);
+  const current = versionOf(call.node);
+  if (!current.ok) return current;
+  const level = new Names(current.value).level(on);
   if (!level.ok) return level;
   const scope = { app, ...level.value, resume: true as const };
   const found = await resumedMembers(call.node, scope);
@@ -112,7 +112,7 @@ export async function resumeApp(
     ...sentence(members.skipped, (labels) => `No hold of ${app} is reported by ${labels}.`),
     ...sentence(members.off ?? [], (labels) => `The hold ends when the member is back: ${labels}.`),
   ];
-  const resume = { text: describeRetry(scope, held.value), ...members };
+  const resume = { text: describeRetry(scope, current.value), ...members };
   return {
     ok: true,
     value: { seq: published.value.seq, changes: [], resume, ...(notes.length > 0 && { notes }) },
@@ -167,7 +167,7 @@ async function unknownApp(
  */
 export async function retryValue(
   call: DeployCaller,
-  held: Payload,
+  current: Payload,
   place: Place | Value,
   set: Published,
   options: PublishOptions,
@@ -175,31 +175,31 @@ export async function retryValue(
   const { name, on } = place;
   const answer = { ok: true, value: set } as const;
   const isUnchanged = set.changes.length === 0;
-  if (!isUnchanged && !(set.seq > held.seq && isOnOtherLevel(place, held))) return answer;
+  if (!isUnchanged && !(set.seq > current.seq && isOnOtherLevel(place, current))) return answer;
   const scope = { param: name, ...(on !== undefined && { on }) };
-  const members = await retriedMembers(call.node, scope, held);
+  const members = await retriedMembers(call.node, scope, current);
   const { failing } = members;
   // A hold may have ended since the member's report, so the member decides.
   if (failing.length + members.held.length === 0 || options.dry_run === true) {
     const preview = sentence(failing, (labels) => `Would be asked to try this value again: ${labels}.`);
     return withNotes(answer, [...preview, ...obstacleNotes(members)]);
   }
-  if (isUnchanged) return publishRetry(call, held, scope, members, options);
+  if (isUnchanged) return publishRetry(call, current, scope, members, options);
   // `expect_seq` and `request_id` were for the version of the `set`.
-  const retried = await publishRetry(call, held, scope, members, { accept: options.accept });
+  const retried = await publishRetry(call, current, scope, members, { accept: options.accept });
   if (!retried.ok) return withNotes(answer, [`No member was asked to try again: ${retried.reason.message}.`]);
   const { seq, retry, notes = [] } = retried.value;
   return withNotes({ ok: true, value: { ...set, seq, retry } }, notes);
 }
 
-function isOnOtherLevel(place: Place | Value, held: Payload): boolean {
+function isOnOtherLevel(place: Place | Value, current: Payload): boolean {
   if (place.on === undefined || !('value' in place)) return false;
-  return allValues(held).some((other) => other.name === place.name && isSameValue(other, place));
+  return allValues(current).some((other) => other.name === place.name && isSameValue(other, place));
 }
 
 async function publishRetry(
   call: DeployCaller,
-  held: Payload,
+  current: Payload,
   scope: RetryScope,
   members: RetriedMembers,
   options: PublishOptions,
@@ -208,7 +208,7 @@ async function publishRetry(
   const published = await change(call, { kind: 'retry', scope }, options, numbered, [], objections);
   if (!published.ok) return published;
   const notes = obstacleNotes(members);
-  const retry = { text: describeRetry(scope, held), ...members };
+  const retry = { text: describeRetry(scope, current), ...members };
   return {
     ok: true,
     value: { seq: published.value.seq, changes: [], retry, ...(notes.length > 0 && { notes }) },

@@ -163,8 +163,8 @@ function hasConfirmed(
   )
     return false;
   if (report.hash === now.hash) return true;
-  const held = awayStates.includes(verdict.state) ? now.payloadOf(report) : null;
-  return held !== null && !changedNames(held, now.payload, fp).some((name) => names.includes(name));
+  const current = awayStates.includes(verdict.state) ? now.payloadOf(report) : null;
+  return current !== null && !changedNames(current, now.payload, fp).some((name) => names.includes(name));
 }
 
 // g[impl report.change]

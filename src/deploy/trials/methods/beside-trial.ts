@@ -41,62 +41,62 @@ type PublishResult = Result<Published, Refusal>;
 /** `planned` may unset places that only a trial has. */
 export async function publishBesideTrial(
   call: DeployCaller,
-  held: Payload,
+  current: Payload,
   planned: PlannedEdit,
   given: SettingsOptions,
 ): Promise<PublishResult> {
-  const { trial } = held;
-  if (trial === undefined) return publishSettings(call, held, planned, given);
+  const { trial } = current;
+  if (trial === undefined) return publishSettings(call, current, planned, given);
   const guess = refuseGuesses(call, planned.edit);
   if (guess !== null) return guess;
   const displaced = displacedTrial(call.node);
-  if (displaced === null) return publishBesideRunning(call, held, trial, planned, given);
+  if (displaced === null) return publishBesideRunning(call, current, trial, planned, given);
 
-  const options = { ...given, expect_seq: given.expect_seq ?? held.seq };
+  const options = { ...given, expect_seq: given.expect_seq ?? current.seq };
   const { id } = displaced.trial;
-  const instead = { ...insteadOfTrial(held, displaced.trial, planned), drops: id };
-  const { onHold, isContradicted, isWanted, rest } = compare(call, held, displaced.trial, planned, {
-    instead: { ...insteadOfTrial(held, trial, instead), aborts: trial.id },
+  const instead = { ...insteadOfTrial(current, displaced.trial, planned), drops: id };
+  const { onHold, isContradicted, isWanted, rest } = compare(call, current, displaced.trial, planned, {
+    instead: { ...insteadOfTrial(current, trial, instead), aborts: trial.id },
     options,
   });
   if (!isContradicted) {
-    const published = await publishBesideRunning(call, held, trial, rest, options, {
+    const published = await publishBesideRunning(call, current, trial, rest, options, {
       ...displaced,
       isWanted,
     });
-    return published.ok ? { ok: true, value: withLeftOut(published.value, held, onHold, []) } : published;
+    return published.ok ? { ok: true, value: withLeftOut(published.value, current, onHold, []) } : published;
   }
-  return publishBesideRunning(call, held, trial, instead, options);
+  return publishBesideRunning(call, current, trial, instead, options);
 }
 
 /** `displaced`: the trial behind the running one, which `planned` leaves as it is. */
 async function publishBesideRunning(
   call: DeployCaller,
-  held: Payload,
+  current: Payload,
   trial: Trial,
   planned: PlannedEdit,
   given: SettingsOptions,
   displaced?: WaitingTrial,
 ): Promise<PublishResult> {
   const instead = {
-    ...insteadOfTrial(held, trial, planned),
+    ...insteadOfTrial(current, trial, planned),
     aborts: trial.id,
     ...(displaced && { waiting: displaced }),
   };
-  const { onHold, namesTried, isContradicted, isWanted, rest } = compare(call, held, trial, planned, {
+  const { onHold, namesTried, isContradicted, isWanted, rest } = compare(call, current, trial, planned, {
     instead,
     options: given,
   });
   // The comparison holds for this version only.
-  const pinned = { ...given, expect_seq: given.expect_seq ?? held.seq };
+  const pinned = { ...given, expect_seq: given.expect_seq ?? current.seq };
   const options = namesTried ? pinned : given;
-  if (isContradicted) return publishSettings(call, held, instead, options);
+  if (isContradicted) return publishSettings(call, current, instead, options);
 
-  const published = await publishSettings(call, held, rest, options);
+  const published = await publishSettings(call, current, rest, options);
   if (published.ok) {
     const awaited = namesTried && options.dry_run !== true ? { trial: trial.id } : {};
-    const value = withLeftOut({ ...published.value, ...awaited }, held, onHold, []);
-    return withNotes({ ok: true, value }, trialNotes(held));
+    const value = withLeftOut({ ...published.value, ...awaited }, current, onHold, []);
+    return withNotes({ ok: true, value }, trialNotes(current));
   }
   const isBlocked = ({ code, details }: Refusal) =>
     code === 'operation_in_progress' && details?.trial === trial.id;
@@ -107,15 +107,16 @@ async function publishBesideRunning(
   if (unbegun !== null) {
     const begun = await publishSettings(
       call,
-      held,
+      current,
       { ...rest, aborts: trial.id, waiting: { ...unbegun, isWanted } },
       pinned,
     );
     if (begun.ok)
-      return { ok: true, value: withLeftOut(withoutAbort(begun.value, trial.id), held, onHold, []) };
+      return { ok: true, value: withLeftOut(withoutAbort(begun.value, trial.id), current, onHold, []) };
     if (!isBlocked(begun.reason)) return begun;
   }
-  if (options.dry_run === true) return previewAfterTrial(call, held, trial, rest, { accept: options.accept });
+  if (options.dry_run === true)
+    return previewAfterTrial(call, current, trial, rest, { accept: options.accept });
   const details = { ...published.reason.details, has_tried_values: namesTried };
   return { ok: false, reason: { ...published.reason, details } };
 }
@@ -129,14 +130,14 @@ interface Replacement {
 /** How the edit stands to the values of a trial. `rest`: the edit without their places. */
 function compare(
   call: DeployCaller,
-  held: Payload,
+  current: Payload,
   trial: Trial,
   planned: PlannedEdit,
   replacement: Replacement,
 ) {
   const places = [...trial.set, ...trial.unset];
-  const onHold = leftOutByTrial(call, { ...held, trial }, replacement);
-  const agreements = agreementsOf(call, { ...held, trial }, trial, withoutPlaces(planned, onHold));
+  const onHold = leftOutByTrial(call, { ...current, trial }, replacement);
+  const agreements = agreementsOf(call, { ...current, trial }, trial, withoutPlaces(planned, onHold));
   return {
     onHold,
     namesTried: agreements.length > 0,
@@ -158,23 +159,23 @@ function withoutAbort(published: Published, id: number): Published {
 /** The places of the edit that the trial has left out and holds, and that still nobody can try. */
 function leftOutByTrial(
   call: DeployCaller,
-  held: Payload,
+  current: Payload,
   { instead, options }: Replacement,
 ): readonly Place[] {
-  const members = wantedMembers(held, options);
+  const members = wantedMembers(current, options);
   if (instead.isState !== true || accepts(options, 'untried') || !members.ok || members.value === null)
     return [];
   const change = changeOf(instead);
   const after = call.node.system.preview(change, instead.secretValues);
   // An edit that cannot be previewed gets its refusal when it is published.
   if (!after.ok || after.value === null) return [];
-  return placesOnHold(call, { change, held, after: after.value }, members.value);
+  return placesOnHold(call, { change, current, after: after.value }, members.value);
 }
 
 /** For each tried place that the edit names, whether the edit wants the same there as the trial. */
 function agreementsOf(
   { node }: DeployCaller,
-  held: Payload,
+  current: Payload,
   trial: Trial,
   { edit, secretValues }: PlannedEdit,
 ): readonly boolean[] {
@@ -187,8 +188,8 @@ function agreementsOf(
   ) =>
     tried?.kind === kind &&
     isSealed(tried) &&
-    node.system.openSecret(held, tried) === plainValue(kind, text) &&
-    (readers === undefined || namedReaders(held, readers) === namedReaders(held, tried.readers));
+    node.system.openSecret(current, tried) === plainValue(kind, text) &&
+    (readers === undefined || namedReaders(current, readers) === namedReaders(current, tried.readers));
   const agreesAt = (place: Place, tried?: Value): readonly boolean[] => {
     const [value, secret] = [plain.get(placeKey(place)), sealed.get(placeKey(place))];
     if (value !== undefined)
@@ -215,8 +216,8 @@ function namedReaders(
 }
 
 /** The abort removes the places that only the trial has, so the edit does not unset them. */
-function insteadOfTrial(held: Payload, trial: Trial, planned: PlannedEdit): PlannedEdit {
-  const [inForce, tried] = [byPlace(allValues(held)), byPlace(trial.set)];
+function insteadOfTrial(current: Payload, trial: Trial, planned: PlannedEdit): PlannedEdit {
+  const [inForce, tried] = [byPlace(allValues(current)), byPlace(trial.set)];
   const unset = (planned.edit.unset ?? []).filter(
     (place) => inForce.has(placeKey(place)) || !tried.has(placeKey(place)),
   );
@@ -226,14 +227,14 @@ function insteadOfTrial(held: Payload, trial: Trial, planned: PlannedEdit): Plan
 /** Previews changes that have to wait for the end of the trial. They name no tried place, so its outcome does not alter them. */
 async function previewAfterTrial(
   call: DeployCaller,
-  held: Payload,
+  current: Payload,
   { id }: Trial,
   rest: PlannedEdit,
   accepting: Accepting,
 ): Promise<Result<Published, Refusal>> {
   const previewed = await publishSettings(
     call,
-    held,
+    current,
     { ...rest, aborts: id },
     { ...accepting, dry_run: true },
   );

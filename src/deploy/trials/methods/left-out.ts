@@ -39,11 +39,11 @@ export function leaveOut(
   planned: PlannedEdit,
   members: WantedMembers,
 ): { readonly places: readonly LeftPlace[]; readonly rest: PlannedEdit; readonly notes: readonly string[] } {
-  const { held, after } = previewed;
+  const { current, after } = previewed;
   const found = untriedPlaces(call, previewed, members);
   const untried = byPlace(found.places);
-  const changed = byPlace(changedPlaces(held, after).all);
-  const [present, wanted] = [byPlace(allValues(held)), byPlace(allValues(after))];
+  const changed = byPlace(changedPlaces(current, after).all);
+  const [present, wanted] = [byPlace(allValues(current)), byPlace(allValues(after))];
   const inheriting = [...untried.values()].filter((place) => {
     const ofGrove = placeKey({ name: place.name });
     return !present.has(placeKey(place)) && changed.has(ofGrove) && !untried.has(ofGrove);
@@ -70,12 +70,12 @@ export function leaveOut(
 }
 
 /** Null if the grove has no plain value of the wanted kind, or a member of the group has another group's. */
-function holdFor({ held, after }: Previewed, place: Place): (Param & Place) | null {
+function holdFor({ current, after }: Previewed, place: Place): (Param & Place) | null {
   const isOfParam = ({ name }: Place) => name === place.name;
-  const present = held.params.find(isOfParam);
+  const present = current.params.find(isOfParam);
   if (present === undefined || present.kind !== allValues(after).find(isOfParam)?.kind) return null;
   const members = after.groups?.find(({ name }) => name === place.on)?.members ?? [];
-  const inherit = members.every((fp) => (valuesOf(held, fp).find(isOfParam)?.on ?? fp) === fp);
+  const inherit = members.every((fp) => (valuesOf(current, fp).find(isOfParam)?.on ?? fp) === fp);
   return inherit ? { ...present, ...place } : null;
 }
 
@@ -85,7 +85,7 @@ export function placesOnHold(
   previewed: Previewed,
   members: WantedMembers,
 ): readonly LeftPlace[] {
-  const { params, trial } = previewed.held;
+  const { params, trial } = previewed.current;
   const holds = byPlace(
     (trial?.set ?? []).filter(
       (value) =>
@@ -105,12 +105,12 @@ export function placesOnHold(
 /** The changed values of groups and of the grove that only members who are frozen or cannot be reached have an app for. */
 function untriedPlaces(
   { node }: DeployCaller,
-  { held, after }: Previewed,
+  { current, after }: Previewed,
   { first }: WantedMembers,
 ): { readonly places: readonly LeftPlace[]; readonly frozenNotes?: readonly string[] } {
-  if (held.leader_fp !== node.ownFingerprint) return { places: [] };
+  if (current.leader_fp !== node.ownFingerprint) return { places: [] };
   const isShared = ({ on = '' }: Place) => !isFingerprint(on);
-  const wave = chooseFirstWave(node, held, after, 1);
+  const wave = chooseFirstWave(node, current, after, 1);
   // g[impl trial.frozen]
   const behindFreeze = byPlace(wave.behindFreeze ?? []);
   const withCause = (place: Place): LeftPlace =>
@@ -123,7 +123,7 @@ function untriedPlaces(
   const hearsAny = rolloutOf(node).members.some(
     ({ is_leader, state }) => !is_leader && heardStates.includes(state),
   );
-  const changed = changedPlaces(held, after);
+  const changed = changedPlaces(current, after);
   const ofNamed = new Set(
     typeof first === 'number' ? [] : first.flatMap((fp) => changed.of(fp).map(placeKey)),
   );

@@ -26,13 +26,13 @@ export async function planBesideWaiting(
   options: TryOptions,
 ): Promise<Settled> {
   const { node } = call;
-  const { held, after } = previewed;
+  const { current, after } = previewed;
   const alone = planTrial(call, previewed, wanted, options);
-  if (waiting === undefined || !alone.ok || changedPlaces(held, after).all.length === 0) return alone;
+  if (waiting === undefined || !alone.ok || changedPlaces(current, after).all.length === 0) return alone;
   const { trial, plan, isWanted } = waiting;
   // Any member may be in a later wave.
   const testers = wanted.waves.length > 0 ? null : (alone.value.change.tryOn?.members ?? []);
-  if (mayOvertake(node, held, after, trial, testers))
+  if (mayOvertake(node, current, after, trial, testers))
     return withNotes(
       alone,
       `This change overtakes trial ${trial.id}, which waits for windows. The leader takes that trial up again afterwards.`,
@@ -40,12 +40,12 @@ export async function planBesideWaiting(
 
   // One promotion serves both changes. It must neither skip a person's decision, nor make a finished job depend on one.
   if (options.promote === true ? !plan.promotes && !isWanted : plan.promotes)
-    return anotherTrial(held.trial ?? trial);
+    return anotherTrial(current.trial ?? trial);
   const change = { ...previewed.change, waiting: { id: trial.id, is: 'joined' } } as const;
   await node.system.prepare(change, secretValues);
   const both = node.system.preview(change, secretValues);
   if (!both.ok) return both;
-  const joined = { change, held, after: both.value ?? after };
+  const joined = { change, current, after: both.value ?? after };
   // A member that is away could not answer the new trial, and would pause it.
   const away = new Set(
     rolloutOf(node).members.flatMap(({ fingerprint, state }) =>
@@ -53,7 +53,7 @@ export async function planBesideWaiting(
     ),
   );
   const earlier = trial.members.filter((fp) => !away.has(fp));
-  const wave = chooseFirstWave(node, held, joined.after, wanted.first, earlier);
+  const wave = chooseFirstWave(node, current, joined.after, wanted.first, earlier);
   const first = [...new Set([...earlier, ...wave.members])];
   const waves = wanted.waves.length > 0 ? wanted.waves : plan.ahead;
   const bake_secs = Math.max(trial.bake_secs, options.bake_secs ?? bakeSecondsDefault);

@@ -40,7 +40,7 @@ export interface TryOptions extends ChangeOptions {
 /** A change, the payload in force, and the payload with the change in force for every member. */
 export interface Previewed {
   readonly change: SettingsChange;
-  readonly held: Payload;
+  readonly current: Payload;
   readonly after: Payload;
 }
 
@@ -59,7 +59,7 @@ export interface WantedMembers {
 const waveNameCharactersMax = 80;
 
 /** Null for a change without a trial. */
-export function wantedMembers(held: Payload, options: TryOptions): Result<WantedMembers | null, Refusal> {
+export function wantedMembers(current: Payload, options: TryOptions): Result<WantedMembers | null, Refusal> {
   const { try_on } = options;
   if (try_on === undefined) {
     const field = (['bake_secs', 'promote', 'waves'] as const).find(
@@ -69,20 +69,20 @@ export function wantedMembers(held: Payload, options: TryOptions): Result<Wanted
   }
   const waves: Wave[] = [];
   for (const request of options.waves ?? []) {
-    const wave = waveOf(held, request);
+    const wave = waveOf(current, request);
     if (!wave.ok) return wave;
     waves.push(wave.value);
   }
   if (typeof try_on === 'number') return { ok: true, value: { first: try_on, waves } };
-  const named = new Names(held).membersOfLevels(try_on);
+  const named = new Names(current).membersOfLevels(try_on);
   return named.ok ? { ok: true, value: { first: named.value, waves } } : named;
 }
 
 /** A group stands for the members that it has now, so that renaming or removing it later skips no wave. */
-export function waveOf(held: Payload, request: WaveRequest): Result<Wave, Refusal> {
+export function waveOf(current: Payload, request: WaveRequest): Result<Wave, Refusal> {
   if (typeof request === 'number') return { ok: true, value: { name: `${request} more`, count: request } };
   if ('percent' in request) return { ok: true, value: { name: `${request.percent}%`, ...request } };
-  const members = new Names(held).membersOfLevels(request);
+  const members = new Names(current).membersOfLevels(request);
   if (!members.ok) return members;
   const text = request.join(', ');
   const name = text.length <= waveNameCharactersMax ? text : `${members.value.length} named members`;
@@ -96,20 +96,20 @@ export function planTrial(
   { first, waves }: WantedMembers,
   options: TryOptions,
 ): Settled {
-  const { change, held, after } = previewed;
+  const { change, current, after } = previewed;
   const { bake_secs = bakeSecondsDefault, promote: promotes = false } = options;
   const plan = { bakeSeconds: bake_secs, promotes, waves, key: call.key };
-  if (held.leader_fp !== call.node.ownFingerprint) {
+  if (current.leader_fp !== call.node.ownFingerprint) {
     // Only the leader has the reports. Another node can still preview a trial on named members.
     if (typeof first !== 'number') return settled({ ...change, tryOn: { ...plan, members: first } }, []);
-    return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', held.leader_fp).reason) };
+    return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', current.leader_fp).reason) };
   }
-  const wave = chooseFirstWave(call.node, held, after, first);
+  const wave = chooseFirstWave(call.node, current, after, first);
   const { untestedApps = [], awayApps = [], watched } = wave;
   const own = wave.untested.filter((place) => isOutsidersOwn(place, wave.members));
   const untested = wave.untested.filter((place) => !own.includes(place));
   // If none of the named members gets the change, the trial begins without members, and `widen` can add some.
-  const changed = changedPlaces(held, after);
+  const changed = changedPlaces(current, after);
   const isIdle = wave.untested.length > 0 && wave.members.every((fp) => changed.of(fp).length === 0);
   const members = isIdle ? [] : wave.members;
   const unused = wave.unfollowed.filter((place) => !watched?.places.includes(place));
@@ -122,21 +122,21 @@ export function planTrial(
   ];
   const failed = refuseFailed(failuresOfUntried(call, previewed, own, members));
   const needsNobody = members.length === 0 && untested.length === 0;
-  if (held.trial !== undefined && change.aborts === undefined) {
-    if (!promotes || !changesNoGroup(change)) return anotherTrial(held.trial);
+  if (current.trial !== undefined && change.aborts === undefined) {
+    if (!promotes || !changesNoGroup(change)) return anotherTrial(current.trial);
     // g[impl trial.watchers]
-    if (watched !== undefined) return anotherTrial(held.trial);
+    if (watched !== undefined) return anotherTrial(current.trial);
     if (needsNobody || wave.unfollowed.length === changed.all.length)
       return planUntried(call, previewed, options, ofApps);
     // g[impl trial.hours]
-    if (!isOnlyOfHours(call.node, held, after)) return anotherTrial(held.trial);
+    if (!isOnlyOfHours(call.node, current, after)) return anotherTrial(current.trial);
     return planUntried(call, previewed, options, [
       'A change of hours waits for no trial, so it goes out untried.',
     ]);
   }
   const notes = [...sizeNotes(after, wave, first), ...ofApps, ...watcherNotes(after, wave)];
   // Waiting for a member, as a guard would advise, does not help here.
-  if (held.groups?.some(({ name }) => change.dropGroups?.includes(name))) return groupsOnTrial();
+  if (current.groups?.some(({ name }) => change.dropGroups?.includes(name))) return groupsOnTrial();
   // g[impl trial.unwatched]
   const idle = watched?.unwatched ?? [];
   const unwatched = idle.length === 0 ? null : guarded('unwatched', { values: describePlaces(after, idle) });
@@ -239,25 +239,25 @@ function untriedNotes(
 /** The earlier failures of those own values whose param no member of this trial tries again. */
 function failuresOfUntried(
   { node }: DeployCaller,
-  { held, after }: Previewed,
+  { current, after }: Previewed,
   own: readonly Place[],
   members: readonly string[],
 ): readonly FailedValue[] {
   if (own.length === 0) return [];
-  const tried = new Set(members.flatMap(changedPlaces(held, after).of).map(({ name }) => name));
+  const tried = new Set(members.flatMap(changedPlaces(current, after).of).map(({ name }) => name));
   return node.system
-    .failedValues(held, after)
+    .failedValues(current, after)
     .filter(({ name }) => !tried.has(name) && own.some((place) => place.name === name));
 }
 
 // g[impl trial.remembered]
 export function planUntried(
   { node }: DeployCaller,
-  { change, held, after }: Previewed,
+  { change, current, after }: Previewed,
   options: TryOptions,
   notes: readonly string[] = [],
 ): Settled {
-  const failures = node.system.failedValues(held, after);
+  const failures = node.system.failedValues(current, after);
   const accepted = accepts(options, 'failed-value') ? failures : [];
   return settled(
     change,

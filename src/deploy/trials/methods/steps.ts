@@ -65,9 +65,9 @@ export async function takeStep(
     step === 'widen'
       ? widening === null
       : step === 'resume' && state !== 'paused' && bakeSeconds === undefined;
-  const held = versionOf(call.node);
-  if (!held.ok) return held;
-  if (isTaken) return { ok: true, value: { seq: held.value.seq, changes: [], trial: id } };
+  const current = versionOf(call.node);
+  if (!current.ok) return current;
+  if (isTaken) return { ok: true, value: { seq: current.value.seq, changes: [], trial: id } };
   const change: TrialChange = {
     kind: 'trial',
     id,
@@ -77,7 +77,7 @@ export async function takeStep(
   };
   // If the same planned wave began while this step waited, the step would strike the next one off the plan.
   const isPlanned = (widening?.plannedCount ?? 0) > 0;
-  const expect_seq = options.expect_seq ?? (isPlanned ? held.value.seq : undefined);
+  const expect_seq = options.expect_seq ?? (isPlanned ? current.value.seq : undefined);
   const published = await publishChange(call, change, { ...options, expect_seq }, { objections });
   if (!published.ok) return published;
   const ended = step === 'abort' ? await readTrial(call, { id }) : null;
@@ -113,8 +113,8 @@ function wideningOf(
     const message = `trial ${id} has no planned wave left: name members, a group, a number or a share such as 50%`;
     return refuse('requirements_invalid', message, { trial: id, field: 'wave' });
   }
-  const held = versionOf(node);
-  const wave = held.ok ? waveOf(held.value, request) : held;
+  const current = versionOf(node);
+  const wave = current.ok ? waveOf(current.value, request) : current;
   return wave.ok ? { ok: true, value: chooseNextWave(node, wave.value) } : wave;
 }
 
@@ -123,12 +123,12 @@ function wideningOf(
  * Refuses a command about a tried place even if it changes nothing. Whoever sets the earlier value again means to take the
  * tried one back, and would see a success while the trial goes on to its promotion.
  */
-export function refuseTried(held: Payload, isMeant: (place: Place) => boolean): Refused | null {
+export function refuseTried(current: Payload, isMeant: (place: Place) => boolean): Refused | null {
   const meantIn = (trial: Trial) => [...trial.set, ...trial.unset].find(isMeant);
-  if (held.trial === undefined) return null;
-  const tried = meantIn(held.trial);
-  if (tried !== undefined) return underTrial(tried.name, held.trial);
-  const { displaced } = held;
+  if (current.trial === undefined) return null;
+  const tried = meantIn(current.trial);
+  if (tried !== undefined) return underTrial(tried.name, current.trial);
+  const { displaced } = current;
   const waiting = displaced && meantIn(displaced);
   return displaced && waiting ? underDisplaced(waiting.name, displaced) : null;
 }

@@ -25,16 +25,16 @@ export type WantedPlace = Place & Pick<Value, 'kind'>;
 
 // g[impl trial.first-values]
 export function firstOwnValues(
-  held: Payload,
+  current: Payload,
   wanted: readonly WantedPlace[],
   members: readonly JudgedMember[],
   followedBy: FollowedBy,
 ): readonly Place[] {
-  const followers = followersIn(held, followedBy);
-  const present = byPlace([...allValues(held), ...(withAllTried(held).trial?.set ?? [])]);
+  const followers = followersIn(current, followedBy);
+  const present = byPlace([...allValues(current), ...(withAllTried(current).trial?.set ?? [])]);
   const byFingerprint = new Map(members.map((member) => [member.fp, member]));
   const added = wanted.filter((place) => !present.has(placeKey(place)));
-  const tried = namesToTry(held, added, members, followedBy);
+  const tried = namesToTry(current, added, members, followedBy);
   return added.filter(({ name, on = '' }) => {
     const member = byFingerprint.get(on);
     if (member === undefined || tried.includes(name)) return false;
@@ -50,14 +50,14 @@ export function firstOwnValues(
 
 /** Definitions, and params that no app in force follows: no site needs those to open, so they never skip a trial. */
 export function namesToTry(
-  held: Payload,
+  current: Payload,
   wanted: readonly WantedPlace[],
   members: readonly JudgedMember[],
   followedBy: FollowedBy,
 ): readonly string[] {
-  const followers = followersIn(held, followedBy);
+  const followers = followersIn(current, followedBy);
   // Read the signed definitions too: an app may be assigned to a group without members.
-  const ofSigned = new Set(appValues(withoutTrial(held)).flatMap(({ value }) => followedBy(value)));
+  const ofSigned = new Set(appValues(withoutTrial(current)).flatMap(({ value }) => followedBy(value)));
   const isFollowed = (name: string) =>
     ofSigned.has(name) || members.some((member) => followers(member, name).length > 0);
   const kinds = new Map(wanted.filter(isOwnPlace).map(({ name, kind }) => [name, kind]));
@@ -65,15 +65,15 @@ export function namesToTry(
 }
 
 /** A tester reports the params of its tried definitions, so signed apps are read from the payload. */
-function followersIn(held: Payload, followedBy: FollowedBy) {
-  const inForce = withoutTrial(held);
+function followersIn(current: Payload, followedBy: FollowedBy) {
+  const inForce = withoutTrial(current);
   return (member: JudgedMember, name: string) => [
     ...[...assignedApps(inForce, member.fp)].flatMap(
       ([param, value]) => (followedBy(value).includes(name) && appOfParam(param)) || [],
     ),
     ...(listOf(member)?.apps ?? [])
       .filter((listed) => mayFollow(listed, name) || listed.window?.param === name)
-      .flatMap(({ app }) => (assignedApps(held, member.fp).has(paramOfApp(app)) ? [] : [app])),
+      .flatMap(({ app }) => (assignedApps(current, member.fp).has(paramOfApp(app)) ? [] : [app])),
   ];
 }
 

@@ -18,17 +18,21 @@ import type { Published } from '../../rollouts/methods/publish/results.ts';
 import { reportedWindows } from './reported-windows.ts';
 
 // i[impl window.guarded]
-export function refuseUnclearHours(windows: ReadonlySet<string>, held: Payload, change: Change): Objections {
+export function refuseUnclearHours(
+  windows: ReadonlySet<string>,
+  current: Payload,
+  change: Change,
+): Objections {
   const { set = [], secrets = [], dropGroups = [] } = editOf(change);
   const given = [...set, ...secrets.map((secret) => ({ ...secret, value: '' }))].filter(({ name }) =>
     windows.has(name),
   );
   if (given.length === 0) return [];
-  const present = hoursIn(held, windows);
+  const present = hoursIn(current, windows);
   const texts = new Map(present.map((one) => [placeKey(one), one.value]));
   // A renamed group takes its values along.
   const moved = present.filter(({ on = '' }) => dropGroups.includes(on)).map(({ value }) => value);
-  const labels = new Map(held.members.map(({ fp, label }) => [fp, label]));
+  const labels = new Map(current.members.map(({ fp, label }) => [fp, label]));
   const causes = given.flatMap((one) => {
     const text = plainValue(one.kind, one.value);
     if (texts.get(placeKey(one)) === text || moved.includes(text)) return [];
@@ -75,11 +79,11 @@ function editOf(change: Change): SettingsEdit {
 
 /** The params that a local or a signed app has as its window. */
 export function windowParams(node: DeployNode, change: Change): ReadonlySet<string> {
-  const held = versionOf(node);
-  if (change.kind !== 'settings' || !held.ok) return new Set();
+  const current = versionOf(node);
+  if (change.kind !== 'settings' || !current.ok) return new Set();
   return new Set([
     ...reportedWindows(node),
-    ...signedWindows([...appValues(held.value), ...(change.set ?? [])]),
+    ...signedWindows([...appValues(current.value), ...(change.set ?? [])]),
   ]);
 }
 

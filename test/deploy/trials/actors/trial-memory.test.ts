@@ -36,8 +36,17 @@ it('a publish reads no history of large versions, and a scan reads one version i
   const ports = { signer, store } as unknown as DeployPorts;
   const params = [{ name: 'bulk', kind: 'text' as const, value: 'x'.repeat(3_000_000) }];
   const terms = [{ grant: {} }];
-  const held = { ...example({ seq: 4, leader_fp: signer.fingerprint, params }), terms } as unknown as Payload;
-  trialNotesAfter(ports, { change: { kind: 'republish' } } as PublishRequest, held, held, () => undefined);
-  expect(Array.from(scanHistory(ports, held), () => reads)).toEqual([0, 1]);
-  expect([failuresKnown(ports, held), reads]).toMatchObject([[{ name: 'release', trial: 2 }], 2]);
+  const current = {
+    ...example({ seq: 4, leader_fp: signer.fingerprint, params }),
+    terms,
+  } as unknown as Payload;
+  trialNotesAfter(
+    ports,
+    { change: { kind: 'republish' } } as PublishRequest,
+    current,
+    current,
+    () => undefined,
+  );
+  expect(Array.from(scanHistory(ports, current), () => reads)).toEqual([0, 1]);
+  expect([failuresKnown(ports, current), reads]).toMatchObject([[{ name: 'release', trial: 2 }], 2]);
 });

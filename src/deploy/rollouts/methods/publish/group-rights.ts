@@ -29,7 +29,7 @@ const advice = 'Only an admin gives a secret a new reader, with `group add`';
 // i[impl settings.groups-need-admin]
 export async function refuseGroupEdits(
   { node, role = 'admin' }: DeployCaller,
-  held: Payload,
+  current: Payload,
   { edit, isState }: PlannedEdit,
 ): Promise<Refused | null> {
   const { groups = [], dropGroups = [] } = edit;
@@ -45,10 +45,10 @@ export async function refuseGroupEdits(
       `removing groups (${dropGroups.join(', ')})`,
       'name them in the file, or let an admin apply it',
     );
-  const after = withLevels(held, { ...held, groups: editedGroups(held.groups, groups) });
-  const readers = describeReaders(after, gainedReaders(held, after), 'could then read');
+  const after = withLevels(current, { ...current, groups: editedGroups(current.groups, groups) });
+  const readers = describeReaders(after, gainedReaders(current, after), 'could then read');
   if (readers.length > 0) return refuseBelow('admin', role, action, [...readers, advice].join('. '));
-  const earlier = await findStoredSecret(node, groupsWithNewReaders(held, groups));
+  const earlier = await findStoredSecret(node, groupsWithNewReaders(current, groups));
   if (!earlier.ok) return earlier;
   if (earlier.value === null) return null;
   const { name, on, seq } = earlier.value;
@@ -57,10 +57,10 @@ export async function refuseGroupEdits(
 }
 
 /** The leader and the standbys read every secret anyway. */
-function groupsWithNewReaders(held: Payload, edits: readonly GroupEdit[]): ReadonlySet<string> {
+function groupsWithNewReaders(current: Payload, edits: readonly GroupEdit[]): ReadonlySet<string> {
   const grown = edits.filter(({ name, add }) => {
-    const members = held.groups?.find((group) => group.name === name)?.members ?? [];
-    const readers = new Set([...members, ...leaderAndStandbys(held)]);
+    const members = current.groups?.find((group) => group.name === name)?.members ?? [];
+    const readers = new Set([...members, ...leaderAndStandbys(current)]);
     return add.some((fp) => !readers.has(fp));
   });
   return new Set(grown.map(({ name }) => name));

@@ -19,15 +19,20 @@ export async function addToGroup(
   call: DeployCaller,
   request: GroupRequest,
 ): Promise<Result<Published, Refusal>> {
-  const held = versionOf(call.node);
-  if (!held.ok) return held;
-  const names = new Names(held.value);
+  const current = versionOf(call.node);
+  if (!current.ok) return current;
+  const names = new Names(current.value);
   const members = names.members(request.members ?? []);
   if (!members.ok) return members;
   const name = names.spellGroup(request.group);
   const groups = [{ name, add: members.value, remove: [] }];
-  const published = await publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
-  return withNotes(published, misspeltGroupNotes(held.value, name));
+  const published = await publishSettings(
+    call,
+    current.value,
+    { edit: { groups }, secretValues: [] },
+    request,
+  );
+  return withNotes(published, misspeltGroupNotes(current.value, name));
 }
 
 // i[impl ctl.nearest-name]
@@ -44,23 +49,23 @@ export async function removeFromGroup(
   call: DeployCaller,
   request: GroupRequest,
 ): Promise<Result<Published, Refusal>> {
-  const held = versionOf(call.node);
-  if (!held.ok) return held;
-  const names = new Names(held.value);
+  const current = versionOf(call.node);
+  if (!current.ok) return current;
+  const names = new Names(current.value);
   const group = names.group(request.group);
   if (!group.ok) return group;
   const leaving = names.members(request.members ?? []);
   if (!leaving.ok) return leaving;
   const name = group.value;
   if (request.members === undefined)
-    return publishSettings(call, held.value, { edit: { dropGroups: [name] }, secretValues: [] }, request);
-  if (!isLeftEmpty(withAllTried(held.value), name, new Set(leaving.value))) {
+    return publishSettings(call, current.value, { edit: { dropGroups: [name] }, secretValues: [] }, request);
+  if (!isLeftEmpty(withAllTried(current.value), name, new Set(leaving.value))) {
     const groups = [{ name, add: [], remove: leaving.value }];
-    return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+    return publishSettings(call, current.value, { edit: { groups }, secretValues: [] }, request);
   }
   // A member that joins the group while this change waits must not lose it.
-  const options = { ...request, expect_seq: request.expect_seq ?? held.value.seq };
-  return publishSettings(call, held.value, { edit: { dropGroups: [name] }, secretValues: [] }, options);
+  const options = { ...request, expect_seq: request.expect_seq ?? current.value.seq };
+  return publishSettings(call, current.value, { edit: { dropGroups: [name] }, secretValues: [] }, options);
 }
 
 // i[impl settings.group-move]
@@ -69,9 +74,9 @@ export async function moveBetweenGroups(
   call: DeployCaller,
   request: ParsedBy<typeof moveParams>,
 ): Promise<Result<Published, Refusal>> {
-  const held = versionOf(call.node);
-  if (!held.ok) return held;
-  const names = new Names(held.value);
+  const current = versionOf(call.node);
+  if (!current.ok) return current;
+  const names = new Names(current.value);
   const [from, to, moving] = [
     names.group(request.from),
     names.group(request.to),
@@ -82,18 +87,18 @@ export async function moveBetweenGroups(
   if (!moving.ok) return moving;
   if (from.value === to.value) return refuseField('to', 'name another group');
   const stranger = moving.value.find(
-    (fp) => !groupsOf(held.value, fp).some((name) => name === from.value || name === to.value),
+    (fp) => !groupsOf(current.value, fp).some((name) => name === from.value || name === to.value),
   );
   if (stranger !== undefined)
     return refuse(
       'not_found',
-      `${namedMember(held.value, stranger).label} is not in ${from.value}: see \`group list\``,
+      `${namedMember(current.value, stranger).label} is not in ${from.value}: see \`group list\``,
     );
   const groups = [
     { name: from.value, add: [], remove: moving.value },
     { name: to.value, add: moving.value, remove: [] },
   ];
-  return publishSettings(call, held.value, { edit: { groups }, secretValues: [] }, request);
+  return publishSettings(call, current.value, { edit: { groups }, secretValues: [] }, request);
 }
 
 /** The group loses its last member, and has no value. */

@@ -19,8 +19,8 @@ export async function renameGroup(
 ): Promise<Result<Published, Refusal>> {
   const version = versionOf(call.node);
   if (!version.ok) return version;
-  const held = version.value;
-  const names = new Names(held);
+  const current = version.value;
+  const names = new Names(current);
   const group = names.group(request.group);
   if (!group.ok) return group;
   const taken = names.group(request.name);
@@ -29,22 +29,22 @@ export async function renameGroup(
     return refuse('requirements_invalid', message, { group: taken.value });
   }
   const [from, to] = [group.value, names.spellGroup(request.name)];
-  const tried = refuseTried(held, ({ on }) => on === from);
+  const tried = refuseTried(current, ({ on }) => on === from);
   if (tried !== null) return tried;
-  const values = valuesOn(held, from);
+  const values = valuesOn(current, from);
   const secrets = values.filter(isSealed);
   const secretValues: string[] = [];
   for (const secret of secrets) {
-    const text = call.node.system.openSecret(held, secret);
+    const text = call.node.system.openSecret(current, secret);
     if (text === null)
       return refuse(
         'requirements_invalid',
-        `this node cannot open ${describePlace(held, secret)}: set it again on the leader first`,
+        `this node cannot open ${describePlace(current, secret)}: set it again on the leader first`,
       );
     secretValues.push(text);
   }
   const edit: SettingsEdit = {
-    groups: [{ name: to, add: held.groups?.find(({ name }) => name === from)?.members ?? [], remove: [] }],
+    groups: [{ name: to, add: current.groups?.find(({ name }) => name === from)?.members ?? [], remove: [] }],
     dropGroups: [from],
     unset: values.map(placeOf),
     set: values.flatMap((value) => (isSealed(value) ? [] : [{ ...value, on: to }])),
@@ -53,12 +53,12 @@ export async function renameGroup(
   const objections = [
     refuseExposed(
       call,
-      secrets.map((secret) => describePlace(held, secret)),
+      secrets.map((secret) => describePlace(current, secret)),
     ),
   ];
   // A member that joins the group while this change waits must not be left behind.
-  const options = { ...request, expect_seq: request.expect_seq ?? held.seq };
-  const published = await publishSettings(call, held, { edit, secretValues, objections }, options);
+  const options = { ...request, expect_seq: request.expect_seq ?? current.seq };
+  const published = await publishSettings(call, current, { edit, secretValues, objections }, options);
   if (published.ok && request.dry_run !== true) call.enrolment?.desk.renameGroup(from, to);
   return published;
 }
