@@ -19,11 +19,10 @@ export function storedGrove(needs: StoredNeeds): Omit<StoreReopened, 'type'> {
   const { ports, work, reporter } = needs;
   const { cache } = needs;
   const { store, signer } = ports;
-  const membership = store.membership();
-  const cached =
-    membership === null ? null : cache.put(membership.signed, work.digestPayload(membership.signed.payload));
+  const stored = store.membership();
+  const cached = stored === null ? null : cache.put(stored.signed, work.digestPayload(stored.signed.payload));
   const standing = cached === null ? null : standingOf(cached, signer.fingerprint);
-  const isRevoked = membership !== null && membership.revokedAtSeq !== null;
+  const isRevoked = stored !== null && stored.revokedAtSeq !== null;
   const listing =
     isRevoked && standing?.succession !== undefined ? lastListing(store, signer.fingerprint) : null;
   const { unwritable, healed } = store.care.condition();

@@ -1,6 +1,6 @@
 /** The supervisor's part of a join: its beginning, and the operator's answer. A member learns addresses from an invite. */
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
-import { isListed, type Membership } from '../../src/protocol/index.ts';
+import { isListed, type MembershipSummary } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import type { AddressesLearn, JoinRequest, PayloadApplied } from '../events.ts';
 import { nothing, sending } from '../step.ts';
@@ -38,7 +38,7 @@ export function settleJoined(context: SupervisorContext, { standing }: PayloadAp
   const { join } = context;
   if (join === null) return nothing;
   const { groveId, version, leaderFingerprint } = standing;
-  const value: Membership = { grove_id: groveId, seq: version.seq, leader_fp: leaderFingerprint };
+  const value: MembershipSummary = { grove_id: groveId, seq: version.seq, leader_fp: leaderFingerprint };
   const connected = Object.values(context.links)
     .filter(({ linkId, greetedAt }) => linkId === join.linkId && greetedAt !== null)
     .map(
@@ -121,7 +121,7 @@ export function learnAddresses(
     const message = 'none of these addresses is of another member of this grove: see `members`';
     return sending(settle(event.requestId, { ok: false, reason: { code: 'not_found', message } }));
   }
-  const value: Membership = {
+  const value: MembershipSummary = {
     grove_id: groveId,
     seq: version.seq,
     leader_fp: leaderFingerprint,

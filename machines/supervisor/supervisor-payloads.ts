@@ -4,7 +4,7 @@
 import {
   abortReasonText,
   type MemberCount,
-  type Membership,
+  type MembershipSummary,
   memberLabelName,
   type PayloadVerified,
   refusedPayloadMs,
@@ -273,7 +273,7 @@ export function settlePublished(
   { requestId, standing }: PayloadPublished,
 ): SupervisorStep {
   const { version, members, groveId, leaderFingerprint } = standing;
-  const value: Membership & MemberCount = {
+  const value: MembershipSummary & MemberCount = {
     grove_id: groveId,
     seq: version.seq,
     leader_fp: leaderFingerprint,
@@ -302,7 +302,7 @@ export function settleUnchanged(context: SupervisorContext, { requestId }: Publi
 }
 
 /** The answer to a request that succeeded: grove, version, leader and member count of the current payload. */
-function heldValue({ standing }: SupervisorContext): Membership & MemberCount {
+function heldValue({ standing }: SupervisorContext): MembershipSummary & MemberCount {
   return {
     grove_id: standing?.groveId ?? '',
     seq: standing?.version.seq ?? 0,

@@ -34,7 +34,7 @@ import {
 } from '../files/index.ts';
 import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import { rejoinRouteNote } from '../ports/index.ts';
-import type { Membership } from '../ports/store.ts';
+import type { StoredMembership } from '../ports/store.ts';
 import { isError } from '../protocol/index.ts';
 import {
   lockDirectory,
@@ -76,7 +76,7 @@ export interface RestoreOptions {
 
 export interface Restored extends Revival {
   readonly node: NodeDescription;
-  readonly membership: Membership | null;
+  readonly membership: StoredMembership | null;
   readonly files: readonly string[];
   /** The directory to which the replaced files were moved. Null: there were none. */
   readonly replaced: string | null;

@@ -1,12 +1,18 @@
 /** The results of the node's own methods. */
 
-import type { KnownKey, LeftBehind, MemberCount, Membership, StartingPoint } from '../protocol/index.ts';
+import type {
+  KnownKey,
+  LeftBehind,
+  MemberCount,
+  MembershipSummary,
+  StartingPoint,
+} from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 import type { Role } from './roles.ts';
 import type { GroveStatus } from './served-node.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
 
-export type { Membership, MissingSecret } from '../protocol/index.ts';
+export type { MembershipSummary, MissingSecret } from '../protocol/index.ts';
 
 /** An object without fields. */
 export type Empty = Record<never, never>;
@@ -149,7 +155,7 @@ export interface Revoked extends MembersChanged, AfterRemoval {
   readonly is_destroyed?: boolean;
 }
 
-export interface Joined extends Membership {
+export interface Joined extends MembershipSummary {
   /** Members of the new grove that were removed from the one that the node left. */
   readonly members_back?: readonly NamedMember[];
   /** The grove has signed apps, and this machine trusts no signer. */
@@ -183,13 +189,13 @@ export interface Recovered extends BaseVersion {
 }
 
 /** The fields of `Recovered` are there when the request had `recovery`. */
-export interface TakenOver extends Membership, Changed, Partial<Recovered> {}
+export interface TakenOver extends MembershipSummary, Changed, Partial<Recovered> {}
 
 export interface FoundedAgain
   extends BaseVersion,
     LeftBehind,
     MemberCount,
-    Pick<Membership, 'grove_id' | 'seq'> {
+    Pick<MembershipSummary, 'grove_id' | 'seq'> {
   readonly invite: string | null;
 }
 

@@ -9,7 +9,7 @@ export type KnownKey = {
   readonly label: string | null;
 };
 
-export type Membership = {
+export type MembershipSummary = {
   readonly grove_id: string;
   readonly seq: number;
   readonly leader_fp: string;

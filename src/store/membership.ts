@@ -1,5 +1,5 @@
 /** `grove_membership` and the row beside it: the one grove this node is in, and the payload it holds. */
-import type { Membership, PayloadCommit, PayloadInForce } from '../ports/store.ts';
+import type { PayloadCommit, PayloadInForce, StoredMembership } from '../ports/store.ts';
 import { payloadView } from '../protocol/index.ts';
 import type { Role, VersionId } from '../protocol/types.ts';
 import type { Authentic } from './authentic.ts';
@@ -36,13 +36,13 @@ export interface CurrentVersion extends VersionId {
 
 export interface MembershipTable {
   /** Throws `corrupt` when the payload is not what its leader signed. */
-  membership(): Membership | null;
+  membership(): StoredMembership | null;
   inForce(): PayloadInForce | null;
   current(): CurrentVersion | null;
   /** Null without a membership, and for one written before the key was kept. */
   leaderKey(): string | null;
   /** Whether the membership was marked as revoked, and the role; null without one. */
-  standing(): Pick<Membership, 'role' | 'revokedAtSeq'> | null;
+  standing(): Pick<StoredMembership, 'role' | 'revokedAtSeq'> | null;
   /** Makes the leader's key unknown, as in a database that is older than the storage of keys. */
   forgetKey(): void;
   /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
@@ -92,7 +92,7 @@ export function membershipTable(
 
   let inForce: PayloadInForce | null = null;
 
-  function membership(): Membership | null {
+  function membership(): StoredMembership | null {
     const columns = select.get();
     return columns === undefined
       ? null
@@ -162,7 +162,7 @@ export function membershipTable(
   };
 }
 
-function inForceOf(membership: Membership | null): PayloadInForce | null {
+function inForceOf(membership: StoredMembership | null): PayloadInForce | null {
   if (membership === null) return null;
   const { current, leaderKey, revokedAtSeq, signed } = membership;
   return { current, leaderKey, revokedAtSeq, payload: payloadView(signed.payload) };
@@ -219,7 +219,7 @@ interface Reading {
   readonly path: string;
 }
 
-function toMembership(columns: MembershipColumns, { cells, isAuthentic, path }: Reading): Membership {
+function toMembership(columns: MembershipColumns, { cells, isAuthentic, path }: Reading): StoredMembership {
   const leaderKey = keyOf(columns);
   const { canonical, hash, parsed } = cells.get(columns.current_payload);
   const signature = bytesToHex(columns.current_signature);

@@ -1,7 +1,7 @@
 /** `/grove/…`: founding and leaving a grove, and how it stands. */
 
 import * as z from 'zod';
-import type { Membership, RoomUse } from '../../protocol/index.ts';
+import type { MembershipSummary, RoomUse } from '../../protocol/index.ts';
 import { capacityBytesMax, payloadBytesLeaderMax, roomUseOf } from '../../protocol/index.ts';
 import type { Refusal, Result } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
@@ -27,7 +27,7 @@ export const groveMethods = {
   '/grove/init': method({
     role: 'admin',
     params: () => z.strictObject({ label: labelSchema }),
-    result: result<Membership>(),
+    result: result<MembershipSummary>(),
     run: (call, { label }) => execute(call, { type: 'init', label }, membership),
   }),
   /** Leaves the grove. */

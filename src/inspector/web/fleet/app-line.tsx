@@ -12,7 +12,7 @@ import {
 } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { openDialog } from '../grove/dialog-state.ts';
-import { leads, type Membership } from '../grove/leader-only.tsx';
+import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { momentText } from '../parts/time.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
@@ -70,7 +70,7 @@ export function AppsTable({ label, names, children }: AppsTableProps) {
 interface AppLineProps {
   readonly app: MemberApp;
   readonly member: MemberName;
-  readonly status: Membership;
+  readonly status: StatusInGrove;
   /** Names the member in a list of one app, and the app in a list of one member. */
   readonly children: ComponentChildren;
 }
@@ -141,7 +141,7 @@ export function AppLine({
 }
 
 interface RetryButtonProps {
-  readonly status: Membership;
+  readonly status: StatusInGrove;
   readonly app?: string;
   readonly member?: MemberName;
 }

@@ -7,7 +7,7 @@ import { addressOf, route, setOptions } from '../app/route.ts';
 import { nameOf } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { openDialog } from '../grove/dialog-state.ts';
-import { leads, type Membership } from '../grove/leader-only.tsx';
+import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
 import { Pages } from '../parts/pages.tsx';
@@ -43,7 +43,7 @@ export function AppsView() {
 }
 
 // w[impl view.fleet]
-function Apps({ status }: { readonly status: Membership }) {
+function Apps({ status }: { readonly status: StatusInGrove }) {
   const [offset, turnTo] = useState(0);
   const reading = useLast(query('/grove/apps', { offset, limit: rowsPerPage, members_limit: troubledMax }));
   return (
@@ -79,7 +79,7 @@ function hasRetriable({ states }: FleetApp): boolean {
   return Object.keys(states).some(isRetriable);
 }
 
-function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Membership }) {
+function AppRow({ app, status }: { readonly app: FleetApp; readonly status: StatusInGrove }) {
   const { app: name, members_count, states } = app;
   const isOpen = route.value.options.open === name;
   // Without values, the node counts members by the grove's version, which says less than the releases.
@@ -147,7 +147,7 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Memb
   );
 }
 
-function AllMembers({ app, status }: { readonly app: string; readonly status: Membership }) {
+function AllMembers({ app, status }: { readonly app: string; readonly status: StatusInGrove }) {
   const [offset, turnTo] = useState(0);
   const reading = useLast(query('/grove/apps', { app, members_offset: offset, members_limit: rowsPerPage }));
   return (
@@ -182,7 +182,7 @@ function Members({
   status,
 }: {
   readonly members: FleetApp['members'];
-  readonly status: Membership;
+  readonly status: StatusInGrove;
 }) {
   return (
     <>

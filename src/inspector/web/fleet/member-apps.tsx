@@ -4,13 +4,19 @@ import { roomText } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { query } from '../data/query.ts';
-import type { Membership } from '../grove/leader-only.tsx';
+import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { momentText } from '../parts/time.tsx';
 import { AppLine, AppsTable } from './app-line.tsx';
 
-export function MemberApps({ member, status }: { readonly member: MemberName; readonly status: Membership }) {
+export function MemberApps({
+  member,
+  status,
+}: {
+  readonly member: MemberName;
+  readonly status: StatusInGrove;
+}) {
   const reading = query('/grove/members/show', { member: member.fingerprint }).value;
   const shown = reading.value;
   return (

@@ -3,16 +3,16 @@ import type { ComponentChildren } from 'preact';
 import type { GroveStatus, MethodName } from '../../contract.ts';
 import { about, can, nameOf } from '../data/node.ts';
 
-export type Membership = Extract<GroveStatus, { is_member: true }>;
+export type StatusInGrove = Extract<GroveStatus, { is_member: true }>;
 
 // w[impl view.roles]
 /** Whether this node leads, and this page may call `method` on it. */
-export function leads(status: Membership, method: MethodName): boolean {
+export function leads(status: StatusInGrove, method: MethodName): boolean {
   return status.role === 'leader' && can(method) && status.state !== 'revoked';
 }
 
 interface LeaderOnlyProps {
-  readonly status: Membership;
+  readonly status: StatusInGrove;
   /** Of the methods behind the buttons, the one that needs the highest role. */
   readonly method: MethodName;
   readonly what: string;

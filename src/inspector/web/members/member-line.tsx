@@ -7,7 +7,7 @@ import { standTones } from '../data/verdict.ts';
 import { MemberApps } from '../fleet/member-apps.tsx';
 import { Advice } from '../grove/advice.tsx';
 import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
-import { leads, type Membership } from '../grove/leader-only.tsx';
+import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { ShortHex } from '../parts/copy.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Icon } from '../parts/icon.tsx';
@@ -17,7 +17,7 @@ import { type Chosen, withChoice } from './selection.tsx';
 
 interface MemberProps {
   readonly member: MemberRow;
-  readonly status: Membership;
+  readonly status: StatusInGrove;
 }
 
 interface MemberLineProps extends MemberProps {

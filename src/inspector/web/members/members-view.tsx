@@ -7,7 +7,7 @@ import { membersPageQuery } from '../data/node.ts';
 import { countWords, standTones } from '../data/verdict.ts';
 import { openDialog } from '../grove/dialog-state.ts';
 import { Find, findText } from '../grove/find.tsx';
-import { LeaderOnly, leads, type Membership } from '../grove/leader-only.tsx';
+import { LeaderOnly, leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
 import { Pages } from '../parts/pages.tsx';
@@ -35,7 +35,7 @@ function filterOf(): MembersWanted {
 }
 
 // w[impl view.members]
-function Members({ status }: { readonly status: Membership }) {
+function Members({ status }: { readonly status: StatusInGrove }) {
   const filter = filterOf();
   const number = Math.max(1, Number.parseInt((route.value.options.page ?? '').slice(0, 6), 10) || 1);
   const reading = useLast(
@@ -128,7 +128,7 @@ function States({ page: { counts } }: { readonly page: MembersPage }) {
 interface ListProps {
   readonly page: MembersPage;
   readonly filter: MembersWanted;
-  readonly status: Membership;
+  readonly status: StatusInGrove;
 }
 
 function List({ page, filter, status }: ListProps) {

@@ -2,11 +2,11 @@
 import type { MethodName } from '../../contract.ts';
 import { can, isHandedOver, nameOf, type Succession, successionQuery } from '../data/node.ts';
 import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
-import type { Membership } from '../grove/leader-only.tsx';
+import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 
-export function Leaders({ status }: { readonly status: Membership }) {
+export function Leaders({ status }: { readonly status: StatusInGrove }) {
   return (
     <section class="card" aria-labelledby="leaders-title">
       <h2 id="leaders-title">Leader and standbys</h2>
@@ -25,7 +25,7 @@ export function Leaders({ status }: { readonly status: Membership }) {
 }
 
 interface LeadersProps {
-  readonly status: Membership;
+  readonly status: StatusInGrove;
   readonly succession: Succession;
 }
 

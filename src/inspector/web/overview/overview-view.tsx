@@ -4,7 +4,7 @@ import type { GroveStanding } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { nameOf, serverQuery, standingQuery } from '../data/node.ts';
 import { openDialog } from '../grove/dialog-state.ts';
-import { leads, type Membership } from '../grove/leader-only.tsx';
+import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { Ago } from '../parts/time.tsx';
@@ -36,7 +36,7 @@ export function OverviewView() {
 }
 
 interface OverviewProps {
-  readonly status: Membership;
+  readonly status: StatusInGrove;
   readonly standing: GroveStanding;
 }
 
@@ -60,7 +60,7 @@ function Overview({ status, standing }: OverviewProps) {
   );
 }
 
-function Facts({ status }: { readonly status: Membership }) {
+function Facts({ status }: { readonly status: StatusInGrove }) {
   return (
     <section class="card" aria-label="The grove">
       <div class="figures">

@@ -1,7 +1,7 @@
 /** The node's problems, the removal of the node before all others, and advice for a healthy node. */
 import type { GroveStatus } from '../../contract.ts';
 import { Advice } from '../grove/advice.tsx';
-import type { Membership } from '../grove/leader-only.tsx';
+import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 
 // w[impl view.revoked]
@@ -31,7 +31,7 @@ export function Problems({ status }: { readonly status: GroveStatus }) {
 
 // w[impl view.advice]
 /** What is worth doing while nothing is wrong. */
-export function Advices({ status: { advice = [] } }: { readonly status: Membership }) {
+export function Advices({ status: { advice = [] } }: { readonly status: StatusInGrove }) {
   if (advice.length === 0) return null;
   return (
     <section class="card" aria-labelledby="advice-title">

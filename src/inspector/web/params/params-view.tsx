@@ -8,7 +8,7 @@ import { membersQuery } from '../data/node.ts';
 import { type Query, query } from '../data/query.ts';
 import { showDialog } from '../grove/dialog-state.ts';
 import { Find, findText, foundCount, isFound } from '../grove/find.tsx';
-import { LeaderOnly, leads, type Membership } from '../grove/leader-only.tsx';
+import { LeaderOnly, leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { InGrove, View } from '../parts/view.tsx';
@@ -25,7 +25,7 @@ export function ParamsView() {
   return <InGrove title="Params">{(status) => <Params known={status} />}</InGrove>;
 }
 
-function Params({ known }: { readonly known: Membership }) {
+function Params({ known }: { readonly known: StatusInGrove }) {
   const [shownMax, setShownMax] = useState(paramsAtOnce);
   const { on } = route.value.options;
   // The editors need all values, whichever are listed.

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { addressOf } from '../app/route.ts';
 import { serverQuery } from '../data/node.ts';
-import type { Membership } from '../grove/leader-only.tsx';
+import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Loaded } from './loaded.tsx';
 
 interface ViewProps {
@@ -28,7 +28,7 @@ export function View({ title, count, actions, children }: ViewProps) {
 
 interface InGroveProps {
   readonly title: string;
-  readonly children: (status: Membership) => ComponentChildren;
+  readonly children: (status: StatusInGrove) => ComponentChildren;
 }
 
 /** For a view that only a member of a grove has. */
