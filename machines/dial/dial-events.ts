@@ -21,8 +21,8 @@ export interface AddressFailure {
 /**
  * The members of the newest payload. `leads`: this node is the leader; may be omitted otherwise. `rows`: known addresses of new members.
  */
-export type MembershipChanged = {
-  readonly type: 'membership.changed';
+export type MembersChanged = {
+  readonly type: 'members.changed';
   readonly members: readonly string[];
   readonly leads?: boolean;
   readonly rows?: readonly SavedRow[];
@@ -34,7 +34,7 @@ export type LinkUp = {
   readonly fingerprint: string;
   readonly address: string;
   readonly direction: 'inbound' | 'outbound';
-  /** The peer has a newer payload. `membership.changed` follows when this node has stored one. */
+  /** The peer has a newer payload. `members.changed` follows when this node has stored one. */
   readonly isAhead?: boolean;
   /** RFC 3339 UTC. */
   readonly at: string;
@@ -82,7 +82,7 @@ type BookFlush = { readonly type: 'book.flush' };
 type MembersSeek = { readonly type: 'members.seek'; readonly replacing: string | null };
 export type ToDialLoop =
   | MembersSeek
-  | MembershipChanged
+  | MembersChanged
   | LinkUp
   | LinkDown
   | HintsHeard

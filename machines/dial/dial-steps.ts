@@ -88,7 +88,7 @@ import type {
   IntroductionEnded,
   LinkDown,
   LinkUp,
-  MembershipChanged,
+  MembersChanged,
 } from './dial-events.ts';
 import { newsOf, tellLater, tellLinks } from './dial-telling.ts';
 import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial-ways-in.ts';
@@ -383,7 +383,7 @@ export function introductionEnded(context: DialContext, event: IntroductionEnded
 }
 
 // g[impl dial.members] g[impl dial.merge]
-export function membershipChanged(context: DialContext, event: MembershipChanged): DialStep {
+export function membersChanged(context: DialContext, event: MembersChanged): DialStep {
   const listed = { ...context, members: event.members };
   const removed = Object.fromEntries(Object.entries(context.book).filter(([peer]) => !isOther(listed, peer)));
   const isNew = (peer: string) => !isOther(context, peer);
@@ -394,7 +394,7 @@ export function membershipChanged(context: DialContext, event: MembershipChanged
 }
 
 /** Adds address book rows for new members, and cancels the dials and timers of the members in `gone`. */
-function followMembers(context: DialContext, event: MembershipChanged, gone: readonly string[]): DialStep {
+function followMembers(context: DialContext, event: MembersChanged, gone: readonly string[]): DialStep {
   const { members, leads = false, rows = [] } = event;
   const isPeer = (fingerprint: string) =>
     fingerprint !== context.fingerprint && isListed(members, fingerprint);

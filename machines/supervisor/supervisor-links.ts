@@ -1,7 +1,7 @@
 /** The supervisor and the network: events of the links actor, the members that the dial loop may dial, and the address book. */
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import { isListed, revocationReportsMin } from '../../src/protocol/index.ts';
-import type { BookSave, MembershipChanged } from '../dial/dial-events.ts';
+import type { BookSave, MembersChanged } from '../dial/dial-events.ts';
 import type { Standing, WorldChanged } from '../events.ts';
 import { membersToDial } from '../links/links-context.ts';
 import type { LinksChanged } from '../links/links-events.ts';
@@ -59,14 +59,14 @@ export function passWorldChange(
 
 export function askFormerMembers({ companions: formerMembers }: SupervisorContext): SupervisorStep {
   return sending(
-    { do: 'dialLoop', event: { type: 'membership.changed', members: formerMembers } },
+    { do: 'dialLoop', event: { type: 'members.changed', members: formerMembers } },
     { do: 'dialLoop', event: { type: 'revocation.suspected', on: true } },
   );
 }
 
 /** Stops all dialling by giving the dial loop an empty member list. */
 export function restDialling(_context: SupervisorContext): SupervisorStep {
-  return sending({ do: 'dialLoop', event: { type: 'membership.changed', members: [] } });
+  return sending({ do: 'dialLoop', event: { type: 'members.changed', members: [] } });
 }
 
 // g[impl membership.return]
@@ -76,12 +76,12 @@ export function restDialling(_context: SupervisorContext): SupervisorStep {
  */
 export function dialLeader(context: SupervisorContext): SupervisorStep {
   const members = membersToDial(context);
-  return sending({ do: 'dialLoop', event: { type: 'membership.changed', members } });
+  return sending({ do: 'dialLoop', event: { type: 'members.changed', members } });
 }
 
 /** Tells the dial loop which members it may dial, and whether this node leads and so needs more links. */
-export function membershipOf({ members, role }: Standing): MembershipChanged {
-  const event = { type: 'membership.changed' as const, members };
+export function membershipOf({ members, role }: Standing): MembersChanged {
+  const event = { type: 'members.changed' as const, members };
   return role === 'leader' ? { ...event, leads: true } : event;
 }
 

@@ -74,7 +74,7 @@ describe('failed dials', () => {
     loop.clock.advance(1_000);
     expect(loop.children().length).toBeLessThanOrEqual(4);
     expect(loop.network.open.size).toBe(loop.children().length);
-    loop.send({ type: 'membership.changed', members: [own] });
+    loop.send({ type: 'members.changed', members: [own] });
     expect(loop.children()).toEqual([]);
     expect(loop.network.open.size).toBe(0);
     expect(loop.context().book).toEqual({});
@@ -166,8 +166,8 @@ describe('links', () => {
 it('keeps the new link of a member that was removed and invited again, when its old link ends later', () => {
   const loop = startLoop(inputFor(1, { rows: [] }));
   const linkId = loop.linkUp(1, 'outbound');
-  loop.send({ type: 'membership.changed', members: [fingerprintOf(0)] });
-  loop.send({ type: 'membership.changed', members: [fingerprintOf(0), fingerprintOf(1)] });
+  loop.send({ type: 'members.changed', members: [fingerprintOf(0)] });
+  loop.send({ type: 'members.changed', members: [fingerprintOf(0), fingerprintOf(1)] });
   loop.linkUp(1);
   loop.linkDown(1, true, { linkId });
   loop.clock.advance(120_000);
@@ -184,6 +184,6 @@ it('dials the waiting members only after it has caught up with a peer that is ah
     loop.linkUp(Number.parseInt(fingerprint, 16), 'outbound', address, true);
   loop.send({ type: 'dial.wanted', fingerprints: [] });
   expect(loop.network.dials).toHaveLength(4);
-  loop.send({ type: 'membership.changed', members: loop.context().members });
+  loop.send({ type: 'members.changed', members: loop.context().members });
   expect(loop.network.dials).toHaveLength(7);
 });

@@ -216,7 +216,7 @@ describe('the dial loop', () => {
     loop.linkUp(3, 'outbound');
     loop.clock.advance(dialDelays.tellPeersDelay);
     loop.take('peers.changed');
-    loop.send({ type: 'membership.changed', members: membersUpTo(2) });
+    loop.send({ type: 'members.changed', members: membersUpTo(2) });
     loop.clock.advance(dialDelays.tellPeersDelay);
     expect(announced(loop)).toEqual([{ entries: membersUpTo(2), news: [] }]);
     loop.send({

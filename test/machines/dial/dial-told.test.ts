@@ -84,7 +84,7 @@ describe('the dial loop', () => {
     const loop = startLoop(inputFor(2));
     loop.clock.advance(300);
     const members = [own, fingerprintOf(2), fingerprintOf(3)];
-    loop.send({ type: 'membership.changed', members, rows: rowsFor(3) });
+    loop.send({ type: 'members.changed', members, rows: rowsFor(3) });
     expect(Object.keys(loop.context().book)).toEqual([fingerprintOf(2), fingerprintOf(3)]);
     expect(loop.network.cancelled).toEqual([addressOf(1)]);
     expect(loop.network.open).toEqual(new Set([addressOf(2), addressOf(3)]));
@@ -104,7 +104,7 @@ describe('the dial loop', () => {
       ...row,
       addresses: configured.map((address) => ({ address, source: 'configured' as const })),
     }));
-    loop.send({ type: 'membership.changed', members: membersUpTo(2), rows });
+    loop.send({ type: 'members.changed', members: membersUpTo(2), rows });
     expect(loop.row(1)?.addresses).toEqual([
       { address: '192.0.2.1:7891', source: 'configured', proven: false, from: null },
       { address: '[2001:db8::1]:7891', source: 'configured', proven: false, from: null },
@@ -118,7 +118,7 @@ describe('the dial loop', () => {
       fingerprintOf(2),
     ]);
     expect(saved.map(({ addresses }) => addresses.length)).toEqual([3, 3]);
-    loop.send({ type: 'membership.changed', members: membersUpTo(2), rows });
+    loop.send({ type: 'members.changed', members: membersUpTo(2), rows });
     expect(loop.context().unsaved).toEqual([]);
   });
 

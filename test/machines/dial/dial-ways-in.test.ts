@@ -33,7 +33,7 @@ describe('a site whose hub is gone', () => {
       loop.clock.advance(10 * minute);
       expect(loop.row(1)?.addresses).toMatchObject([known]);
       expect(loop.network.dials.filter(({ fingerprint }) => fingerprint !== hub)).toEqual([]);
-      loop.send({ type: 'membership.changed', members: [...withoutHub, newHub] });
+      loop.send({ type: 'members.changed', members: [...withoutHub, newHub] });
       expect(loop.network.dials.at(-1)).toMatchObject({ address: known.address, fingerprint: newHub });
       expect(loop.take('book.save').at(-1)?.rows).toMatchObject([{ fingerprint: newHub }]);
     },
@@ -76,7 +76,7 @@ describe('a site whose hub is gone', () => {
     loop.linkUp(1, 'outbound');
     loop.linkUp(3);
     loop.send({ type: 'leader.heard' });
-    loop.send({ type: 'membership.changed', members: withoutHub });
+    loop.send({ type: 'members.changed', members: withoutHub });
     loop.clock.advance(2_000);
     loop.send({ type: 'leader.heard' });
     loop.clock.advance(10 * minute);
@@ -89,7 +89,7 @@ describe('a site whose hub is gone', () => {
     const rows = [rowOf(newHub, { address: name, source: 'configured' })];
     loop.send({ type: 'addresses.told', rows });
     expect(loop.take('book.save')).toMatchObject([{ rows }]);
-    loop.send({ type: 'membership.changed', members: [] });
+    loop.send({ type: 'members.changed', members: [] });
     expect(loop.children()).toEqual([]);
     loop.clock.advance(10 * minute);
     expect(loop.network.asked).toEqual([{ at: 0, address: name }]);
@@ -112,7 +112,7 @@ describe('the state of the dial loop', () => {
     expect(loop.state()).toEqual({ inRound: 'resting' });
     loop.linkUp(1);
     expect(loop.state()).toEqual({ inRound: 'content' });
-    loop.send({ type: 'membership.changed', members: [own, hub, leader] });
+    loop.send({ type: 'members.changed', members: [own, hub, leader] });
     expect(loop.state()).toEqual({ inRound: 'withoutAddresses' });
     loop.linkUp(2);
     loop.linkDown(2, false);

@@ -193,10 +193,10 @@ export const trustNobodyForGood = {
   to: 'endpoint',
   event: { ...trust([]).event, farewell: { code: 7, reason: 'this node stops' } },
 };
-export const dialNobody = { to: 'dialLoop', event: { type: 'membership.changed', members: [] } };
+export const dialNobody = { to: 'dialLoop', event: { type: 'members.changed', members: [] } };
 export const dialLeader = {
   to: 'dialLoop',
-  event: { type: 'membership.changed', members: [current.leaderFingerprint] },
+  event: { type: 'members.changed', members: [current.leaderFingerprint] },
 };
 export const heldStill = (standing: Standing) => ({
   to: 'applier',

@@ -71,7 +71,7 @@ describe('founding', () => {
       sentOn(standing, own),
       { to: 'endpoint', event: { type: 'trust.set', members: [own], seq: 1 } },
       stored(standing),
-      { to: 'dialLoop', event: { type: 'membership.changed', members: [own], leads: true } },
+      { to: 'dialLoop', event: { type: 'members.changed', members: [own], leads: true } },
       { to: 'applier', event: { type: 'standing.changed', standing } },
       {
         emit: {
@@ -169,7 +169,7 @@ describe('joining', () => {
       { emit: { type: 'grove.payload-applied', seq: 42, params_changed: [], members_changed: true } },
       trust(members),
       stored(current),
-      { to: 'dialLoop', event: { type: 'membership.changed', members } },
+      { to: 'dialLoop', event: { type: 'members.changed', members } },
       { emit: { type: 'grove.peer-connected', fp: second, direction: 'outbound', address } },
       {
         to: 'dialLoop',
@@ -182,7 +182,7 @@ describe('joining', () => {
           at: expect.any(String),
         },
       },
-      { to: 'dialLoop', event: { type: 'membership.changed', members, rows: saved } },
+      { to: 'dialLoop', event: { type: 'members.changed', members, rows: saved } },
       { emit: { type: 'grove.joined', grove_id, seq: 42, leader_fp, actor: operator } },
       {
         emit: {
@@ -201,7 +201,7 @@ describe('joining', () => {
     const arrived = walk(pair, outside, more, joinReached, greeted('9', second));
     const { rows } = step(pair, arrived, applied(current, { membersAdded: members }));
     const events = rows.flatMap((row) => ('to' in row ? [row.event as ToDialLoop] : []));
-    const sent = events.flatMap((event) => (event.type === 'membership.changed' ? (event.rows ?? []) : []));
+    const sent = events.flatMap((event) => (event.type === 'members.changed' ? (event.rows ?? []) : []));
     expect(sent.map(({ addresses }) => addresses.map(({ address: text }) => text))).toEqual([
       [address, '192.0.2.7:7891'],
       ['10.0.0.3:7891'],

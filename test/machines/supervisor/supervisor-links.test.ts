@@ -89,7 +89,7 @@ describe('a link', () => {
     expect(back.rows).toContainEqual(trust(standing.members, 43));
     expect(back.rows).toContainEqual({
       to: 'dialLoop',
-      event: { type: 'membership.changed', members: standing.members },
+      event: { type: 'members.changed', members: standing.members },
     });
     const still = step(pair, met.snapshot, applied(standing, { revokesUs: true }));
     expect(still.value).toBe('revoked');

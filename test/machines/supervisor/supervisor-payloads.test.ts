@@ -36,7 +36,7 @@ describe('a payload', () => {
   it('that changes who leads tells the dial loop whether this node does', () => {
     const toDialLoop = ({ rows }: ReturnType<typeof step>) =>
       rows.filter((row) => 'to' in row && row.to === 'dialLoop');
-    const changed = { type: 'membership.changed', members };
+    const changed = { type: 'members.changed', members };
     const leading = { ...next, role: 'leader' } as const;
     expect(toDialLoop(step(pair, linked, applied(leading)))).toEqual([
       { to: 'dialLoop', event: { ...changed, leads: true } },

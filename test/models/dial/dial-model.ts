@@ -127,9 +127,9 @@ const noIntroduction = possible('nobody answers where b was', {
 
 function memberships({ members, rows }: DialInput, { peers }: DialMemory): readonly Possible<DialMachine>[] {
   const without = members.filter((member) => member !== 'b');
-  const all = { type: 'membership.changed' as const, members, rows: rows.length === 0 ? [] : rows };
+  const all = { type: 'members.changed' as const, members, rows: rows.length === 0 ? [] : rows };
   return 'b' in peers
-    ? [possible('b leaves', { type: 'membership.changed', members: without })]
+    ? [possible('b leaves', { type: 'members.changed', members: without })]
     : [possible('b is back', { ...all, rows: [rowOf('b')] })];
 }
 

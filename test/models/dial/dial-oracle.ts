@@ -3,7 +3,7 @@
  * and which links it gives up. Where the machine draws at random, the oracle accepts every choice of the right size.
  */
 import type { EventFrom } from 'xstate';
-import type { AddressFailure, LinkDown, MembershipChanged } from '../../../machines/dial/dial-events.ts';
+import type { AddressFailure, LinkDown, MembersChanged } from '../../../machines/dial/dial-events.ts';
 import type { dialMachine } from '../../../machines/index.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening, to } from '../model.ts';
@@ -280,7 +280,7 @@ function happens(memory: DialMemory, event: DialEvent): Expectation {
         : expected;
     case 'addresses.told':
       return event.rows.reduce((after, { fingerprint }) => addressGiven(after, fingerprint), expected);
-    case 'membership.changed':
+    case 'members.changed':
       return changes(expected, event);
     default:
       return expected;
@@ -530,7 +530,7 @@ function hinted(expected: Expectation, isSent: readonly string[]): Expectation {
     : { ...expected, memory: next };
 }
 
-function changes(expected: Expectation, { members, leads = false }: MembershipChanged): Expectation {
+function changes(expected: Expectation, { members, leads = false }: MembersChanged): Expectation {
   const { memory } = expected;
   const kept = Object.entries(memory.peers).filter(([peer]) => members.includes(peer));
   const fresh = members.filter((peer) => peer !== 'us' && !(peer in memory.peers));
