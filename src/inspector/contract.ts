@@ -19,7 +19,7 @@
  */
 
 import type { ResultOf } from '../daemon/methods/index.ts';
-import type { MemberStanding, RolloutSentence, SharedFailure } from '../deploy/rollouts/methods/results.ts';
+import type { MemberStatus, RolloutSentence, SharedFailure } from '../deploy/rollouts/methods/results.ts';
 import type { TrialStatus } from '../deploy/trials/methods/results.ts';
 import type { Role } from '../operator/roles.ts';
 import type { PeerStatus } from '../operator/served-node.ts';
@@ -368,7 +368,7 @@ export type PageQuery =
   | '/page/links'
   | '/page/former';
 
-/** How a member stands, worst first. Finer than `MemberStanding.state`: `lost` is off, `undid` failing, `probation` and `window` applying, `follows` up to date. */
+/** How a member stands, worst first. Finer than `MemberStatus.state`: `lost` is off, `undid` failing, `probation` and `window` applying, `follows` up to date. */
 export const stands = [
   'lost',
   'undid',
@@ -443,7 +443,7 @@ export interface GroveStanding {
 }
 
 export interface SharedTrouble
-  extends Partial<Pick<MemberStanding, 'text_form' | 'fingerprint' | 'cause_seq' | 'way_back'>> {
+  extends Partial<Pick<MemberStatus, 'text_form' | 'fingerprint' | 'cause_seq' | 'way_back'>> {
   readonly stand: Stand;
   readonly app: string | null;
   /** Follows the label of a member. */
@@ -482,7 +482,7 @@ export interface MembersPage {
 
 export interface MemberRow
   extends Pick<
-    MemberStanding,
+    MemberStatus,
     | 'fingerprint'
     | 'label'
     | 'text'

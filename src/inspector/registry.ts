@@ -4,7 +4,7 @@
  */
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { FleetTroubles } from '../deploy/apps/methods/fleet-results.ts';
-import type { MemberStanding, RolloutCounts } from '../deploy/rollouts/methods/results.ts';
+import type { MemberStatus, RolloutCounts } from '../deploy/rollouts/methods/results.ts';
 import type { TrialState } from '../deploy/trials/words/trial-state.ts';
 import { residentBytes } from '../files/index.ts';
 import type { GroveState, GroveStatus } from '../operator/index.ts';
@@ -42,7 +42,7 @@ const states: readonly GroveState[] = [
   'degraded',
 ];
 
-const standings: { readonly [State in MemberStanding['state']]: true } = {
+const statuses: { readonly [State in MemberStatus['state']]: true } = {
   'up-to-date': true,
   applying: true,
   failing: true,
@@ -178,7 +178,7 @@ function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): 
       this.reset();
       const counts = rollout();
       if (counts === null) return;
-      for (const state of Object.keys(standings)) this.set({ state }, 0);
+      for (const state of Object.keys(statuses)) this.set({ state }, 0);
       for (const [state, count] of counts.states) this.set({ state }, count);
     },
   });

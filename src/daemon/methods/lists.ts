@@ -1,8 +1,8 @@
 /** The lists of members, peers, params and undone versions: the node's rows, with what deploying knows about each. */
 
 import { type DeployCaller, type DeployView, method } from '../../deploy/method.ts';
-import type { MemberStanding } from '../../deploy/rollouts/methods/results.ts';
-import { standingsOf } from '../../deploy/rollouts/methods/rollout.ts';
+import type { MemberStatus } from '../../deploy/rollouts/methods/results.ts';
+import { statusesOf } from '../../deploy/rollouts/methods/rollout.ts';
 import {
   currentPayload,
   type LevelParam,
@@ -23,13 +23,12 @@ import { undoneVersions } from '../problems/changes-undone.ts';
 import { withFollowers } from '../problems/reported-problems.ts';
 
 /** A member's state in the lists of members and of peers. */
-export interface MemberProgress
-  extends Pick<MemberStanding, 'state' | 'since' | 'text' | 'lost' | 'program'> {
+export interface MemberProgress extends Pick<MemberStatus, 'state' | 'since' | 'text' | 'lost' | 'program'> {
   /** The newest version that the member is known to have. */
   readonly last_seq: number | null;
 }
 
-export interface ListedMember extends NamedMember, Partial<MemberProgress>, Pick<MemberStanding, 'machine'> {
+export interface ListedMember extends NamedMember, Partial<MemberProgress>, Pick<MemberStatus, 'machine'> {
   /** Absent for a member without groups. */
   readonly groups?: readonly string[];
 }
@@ -84,13 +83,13 @@ async function withProgress<Row extends { readonly fingerprint: string }>(
   rows: readonly Row[],
   { showsMachine }: { readonly showsMachine: boolean },
 ): Promise<readonly Row[]> {
-  const standings = standingsOf(node, new Set(rows.map(({ fingerprint }) => fingerprint)));
-  await pauseAfter(standings);
-  const known = new Map(standings.map((member) => [member.fingerprint, member]));
+  const statuses = statusesOf(node, new Set(rows.map(({ fingerprint }) => fingerprint)));
+  await pauseAfter(statuses);
+  const known = new Map(statuses.map((member) => [member.fingerprint, member]));
   return rows.map((row) => {
-    const standing = known.get(row.fingerprint);
-    if (standing === undefined) return row;
-    const { state, since, text, seq: last_seq, lost, program, machine } = standing;
+    const status = known.get(row.fingerprint);
+    if (status === undefined) return row;
+    const { state, since, text, seq: last_seq, lost, program, machine } = status;
     const progress: Record<keyof MemberProgress, unknown> = { last_seq, state, since, text, lost, program };
     // A spread of both takes several times as long, which blocks a leader of 2,000 members.
     return Object.assign({}, row, progress, machine && showsMachine && { machine });

@@ -1,7 +1,7 @@
 /** `/page/standing`: the verdict on the whole grove, in a size that does not grow with its members. */
 
 import type { DeployNode } from '../../deploy/method.ts';
-import type { MemberStanding, Rollout } from '../../deploy/rollouts/methods/results.ts';
+import type { MemberStatus, Rollout } from '../../deploy/rollouts/methods/results.ts';
 import { trialStatusOf } from '../../deploy/trials/methods/trial-view.ts';
 import { type GroveStanding, type SharedTrouble, type Stand, stands } from '../contract.ts';
 import { countStands, rowOf, standOf } from './member-rows.ts';
@@ -48,7 +48,7 @@ async function trialAt(served: DeployNode, seq: number | null): Promise<GroveSta
   return (ended_seq ?? seq) === seq ? { id, state, verdict, text } : null;
 }
 
-function sharedTroubles(members: readonly MemberStanding[]): readonly SharedTrouble[] {
+function sharedTroubles(members: readonly MemberStatus[]): readonly SharedTrouble[] {
   const troubles = new Map<string, SharedTrouble>();
   for (const member of members) {
     const stand = standOf(member);

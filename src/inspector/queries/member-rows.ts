@@ -1,6 +1,6 @@
 /** A member of the rollout as the page shows and counts it. */
 
-import type { MemberStanding } from '../../deploy/rollouts/methods/results.ts';
+import type { MemberStatus } from '../../deploy/rollouts/methods/results.ts';
 import type { MemberRow, Stand, StandCounts } from '../contract.ts';
 
 export function standOf({
@@ -10,7 +10,7 @@ export function standOf({
   is_on_probation,
   window_opens_at,
   fetch,
-}: MemberStanding): Stand {
+}: MemberStatus): Stand {
   if (lost === true) return 'lost';
   if (state === 'failing' && has_undone === true) return 'undid';
   if (state === 'applying' && is_on_probation === true) return 'probation';
@@ -19,7 +19,7 @@ export function standOf({
   return state === 'up-to-date' ? 'follows' : state;
 }
 
-export function rowOf(member: MemberStanding): MemberRow {
+export function rowOf(member: MemberStatus): MemberRow {
   const { fingerprint, label, text, text_form, reason, next, actions, seq, cause_seq, way_back } = member;
   // This node hears itself at every moment, which would be a change in every round.
   const heard_at = member.is_self ? null : member.heard_at;
@@ -43,15 +43,15 @@ export function rowOf(member: MemberStanding): MemberRow {
   };
 }
 
-export function programOf({ program = null }: MemberStanding): string | null {
+export function programOf({ program = null }: MemberStatus): string | null {
   return program;
 }
 
-export function groupsOf({ groups = [] }: MemberStanding): readonly string[] {
+export function groupsOf({ groups = [] }: MemberStatus): readonly string[] {
   return groups;
 }
 
-export function countStands(members: readonly MemberStanding[]): StandCounts {
+export function countStands(members: readonly MemberStatus[]): StandCounts {
   return Object.fromEntries(countEach(members.map(standOf)));
 }
 

@@ -1,7 +1,7 @@
 /** `/page/members`: searches, counts and sorts all members on the node, so that the page gets only the rows that it shows. */
 import * as z from 'zod';
 import type { DeployNode } from '../../deploy/method.ts';
-import type { MemberStanding, Rollout } from '../../deploy/rollouts/methods/results.ts';
+import type { MemberStatus, Rollout } from '../../deploy/rollouts/methods/results.ts';
 import { foldForSearch, naturalOrder } from '../../text/index.ts';
 import { findCharactersMax, type MemberRow, type MembersPage, stands, standWords } from '../contract.ts';
 import { countEach, countStands, groupsOf, programOf, rowOf, standOf } from './member-rows.ts';
@@ -66,9 +66,9 @@ function counted(names: readonly string[]): MembersPage['groups'] {
 const fingerprintDigitsMin = 6;
 
 // w[impl view.find]
-function matcherOf({ find, group, program }: Wanted): (member: MemberStanding) => boolean {
+function matcherOf({ find, group, program }: Wanted): (member: MemberStatus) => boolean {
   const words = foldForSearch(find).split(/\s+/).filter(Boolean);
-  const hasWords = (member: MemberStanding): boolean => {
+  const hasWords = (member: MemberStatus): boolean => {
     const text = searchedText(member);
     const begins = (word: string) =>
       word.length >= fingerprintDigitsMin && member.fingerprint.startsWith(word);
@@ -81,7 +81,7 @@ function matcherOf({ find, group, program }: Wanted): (member: MemberStanding) =
 }
 
 /** A member that undid a change is found as one that fails too, and a lost one as off. */
-function searchedText(member: MemberStanding): string {
+function searchedText(member: MemberStatus): string {
   const { label, text, state, is_leader } = member;
   const alike = state === 'failing' || state === 'off' ? standWords[state] : [];
   const role = `${is_leader ? 'leader' : ''} ${member.is_in_trial === true ? 'in the trial' : ''}`;

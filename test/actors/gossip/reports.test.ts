@@ -20,7 +20,7 @@ function wrapStore(store: DeployStore): DeployStore {
 }
 
 /** How each member that is not up to date stands, by label. */
-function standing(node: TestNode): { readonly [label: string]: string } {
+function status(node: TestNode): { readonly [label: string]: string } {
   const others = rollout(node).members.filter(({ state }) => state !== 'up-to-date');
   return Object.fromEntries(others.map(({ label, state }) => [label, state]));
 }
@@ -39,7 +39,7 @@ it('the leader names every member rightly within five seconds of a publish, over
   const nodes = await twoHops(15);
   const node = (number: number) => nodes[number - 1] as TestNode;
   const leader = node(1);
-  expect(standing(leader)).toEqual({});
+  expect(status(leader)).toEqual({});
 
   await leader.set('greeting', 'hello');
   grove.advance(1_000);
@@ -53,7 +53,7 @@ it('the leader names every member rightly within five seconds of a publish, over
   await leader.set('greeting', 'kia ora');
   grove.advance(5_000);
   const wrong = { 'node-9': 'behind', 'node-10': 'failing', 'node-11': 'off' };
-  expect(standing(leader)).toEqual({ ...wrong, 'node-12': 'revoked', 'node-16': 'invited' });
+  expect(status(leader)).toEqual({ ...wrong, 'node-12': 'revoked', 'node-16': 'invited' });
   const [headline, ...others] = rollout(leader).sentences;
   expect(headline?.text).toBe('11 of 15 members are up to date.');
   expect(others.find(({ text }) => text.startsWith('node-9'))).toMatchObject({
@@ -65,7 +65,7 @@ it('the leader names every member rightly within five seconds of a publish, over
   node(10).hooks.manner = () => ({});
   await leader.set('greeting', 'tena koe');
   grove.advance(5_000);
-  expect(standing(leader)).toEqual({ 'node-11': 'off', 'node-12': 'revoked', 'node-16': 'invited' });
+  expect(status(leader)).toEqual({ 'node-11': 'off', 'node-12': 'revoked', 'node-16': 'invited' });
 });
 
 // g[verify report.lost-links]
@@ -74,7 +74,7 @@ it('a member that vanished has not answered until its links time out, and is off
   lost.transport.onSend = () => {};
   await lost.crash();
   grove.advance(2_000);
-  expect(standing(leader)).toEqual({ 'node-3': 'off' });
+  expect(status(leader)).toEqual({ 'node-3': 'off' });
   expect(rollout(leader).is_through).toBe(true);
 });
 
@@ -86,7 +86,7 @@ it('what was handed on over a link that broke is sent again over another one', a
   await leader.set('greeting', 'kia ora');
   grove.advance(3_000);
   expect(rollout(leader).members.find(({ label }) => label === 'node-10')).toMatchObject({ seq: far.seq });
-  expect(standing(leader)).toEqual({});
+  expect(status(leader)).toEqual({});
 });
 
 // g[verify store.reports] g[verify report.leader]
@@ -101,5 +101,5 @@ it('a restarted leader reads the members’ last reports from its store', async 
   await leader.stop();
   const again = grove.node(1, { directory });
   grove.advance(10_000);
-  expect(standing(again)).toEqual({ 'node-2': 'off' });
+  expect(status(again)).toEqual({ 'node-2': 'off' });
 });

@@ -1,10 +1,6 @@
 /** Calls `judgeMember` and `lossesOf` with the few facts that a test of states needs. */
-import type {
-  MemberEvidence,
-  MemberState,
-  Said,
-} from '../../../src/deploy/rollouts/rules/member-standing.ts';
-import { judgeMember } from '../../../src/deploy/rollouts/rules/member-standing.ts';
+import type { MemberEvidence, MemberState, Said } from '../../../src/deploy/rollouts/rules/member-status.ts';
+import { judgeMember } from '../../../src/deploy/rollouts/rules/member-status.ts';
 import type { HeardReport } from '../../../src/protocol/reports/member-losses.ts';
 import { lossesOf } from '../../../src/protocol/reports/member-losses.ts';
 import type { PublishedVersion } from '../../../src/protocol/reports/published-version.ts';
@@ -20,7 +16,7 @@ export interface MemberFacts {
 
 export type NewestVersion = Pick<PublishedVersion, 'seq' | 'publishedMs'>;
 
-export function judgeStanding(facts: MemberFacts, version: NewestVersion, nowMs: number): MemberState {
+export function judgeStatus(facts: MemberFacts, version: NewestVersion, nowMs: number): MemberState {
   const { report, heardMs, linkedSeq, lostMs, isAwaited, hasJoined } = facts;
   const named = (seq: number) => ({ seq, hash: String(Math.min(seq, version.seq)) });
   const newest = { ...version, ...named(version.seq), changed: [] };

@@ -10,9 +10,9 @@ import { recordAudit } from '../../../operator/who-asked.ts';
 import { type Diagnosis, membersMax, nodeItself, refusalOf } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
 import { type DeployCall, method } from '../../method.ts';
-import type { MemberStanding } from '../../rollouts/methods/results.ts';
+import type { MemberStatus } from '../../rollouts/methods/results.ts';
 import { refuseUnknownApp } from '../../rollouts/methods/retry.ts';
-import { standingsOf } from '../../rollouts/methods/rollout.ts';
+import { statusesOf } from '../../rollouts/methods/rollout.ts';
 import { diagnoseMember } from './diagnose.ts';
 import type { Fleet, MemberApps } from './fleet-results.ts';
 import { groveSigners } from './grove-signers.ts';
@@ -26,7 +26,7 @@ export function showsOutput({ role }: DeployCall): boolean {
   return role !== 'read';
 }
 
-export interface ShownMember extends Omit<MemberStanding, 'apps'>, MemberApps {}
+export interface ShownMember extends Omit<MemberStatus, 'apps'>, MemberApps {}
 
 export interface Diagnosed extends NodeDiagnosed {
   readonly app: string;
@@ -50,16 +50,16 @@ export const fleetMethods = {
       if (!found.ok) return found;
       const { fingerprint } = found.value;
       const apps = await readMemberApps(node, fingerprint, showsOutput(call));
-      const [standing] = standingsOf(node, new Set([fingerprint]));
+      const [status] = statusesOf(node, new Set([fingerprint]));
       const peers = node.peers();
       if (!peers.ok) return peers;
-      if (apps == null || standing === undefined) return unavailable;
-      const known = standing.is_self
+      if (apps == null || status === undefined) return unavailable;
+      const known = status.is_self
         ? call.dialableAddresses()
         : (peers.value.find((peer) => peer.fingerprint === fingerprint)?.addresses ?? []);
       return {
         ok: true,
-        value: { ...standing, ...apps, addresses: [...new Set([...known, ...apps.addresses])] },
+        value: { ...status, ...apps, addresses: [...new Set([...known, ...apps.addresses])] },
       };
     },
   }),

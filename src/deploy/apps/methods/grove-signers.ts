@@ -1,6 +1,6 @@
 /**
  * On the leader: compares the signing keys that each member reports with the newest list. A list that was published for one group
- * leaves the other members up to date, and with the retired key, so their standing cannot show this.
+ * leaves the other members up to date, and with the retired key, so their status cannot show this.
  */
 
 import type { Environment } from '../../../operator/data-directory.ts';
@@ -116,7 +116,7 @@ const signedValues = memoized((payload: Payload) =>
 );
 
 // i[impl signers.compared]
-/** A member that does not report its keys counts unless the newest list is assigned to it, because then its standing tells. */
+/** A member that does not report its keys counts unless the newest list is assigned to it, because then its status tells. */
 function differingLists(
   payload: Payload,
   reporting: readonly Reporting[],

@@ -6,7 +6,7 @@ import type { ReportedApps } from '../../../protocol/types.ts';
 import type { MemberMachine } from '../../apps/methods/fleet-results.ts';
 import type { TrialState } from '../../trials/words/trial-state.ts';
 import type { Outcome } from '../rules/app-troubles.ts';
-import type { MemberState } from '../rules/member-standing.ts';
+import type { MemberState } from '../rules/member-status.ts';
 
 /** One app's failure on all members where it has the same cause. `next` is the advice for the first member. */
 export interface SharedFailure extends NextSteps {
@@ -31,7 +31,7 @@ export interface SharedFailure extends NextSteps {
 }
 
 /** The state of a member, as far as this node knows. */
-export interface MemberStanding extends NextSteps {
+export interface MemberStatus extends NextSteps {
   readonly fingerprint: string;
   readonly label: string;
   readonly is_leader: boolean;
@@ -125,14 +125,14 @@ export interface Rollout {
   readonly is_complete: boolean;
   readonly up_to_date: number;
   /** By fingerprint; recently revoked members come last. */
-  readonly members: readonly MemberStanding[];
+  readonly members: readonly MemberStatus[];
   /** On the leader, while a trial runs. `is_through` does not say whether the trial passed. */
   readonly trial?: { readonly id: number; readonly state: TrialState };
 }
 
 /** The figures of a rollout, without any words. */
 export interface RolloutCounts extends Pick<Rollout, 'trial'> {
-  readonly states: ReadonlyMap<MemberStanding['state'], number>;
+  readonly states: ReadonlyMap<MemberStatus['state'], number>;
   readonly lost: number;
   /** Members that report an unhealthy app. */
   readonly unhealthy: number;

@@ -15,7 +15,7 @@ import {
 import { spanText } from '../../../text/index.ts';
 import type { DeployView } from '../../method.ts';
 import { blamesAny } from '../../rules.ts';
-import type { MemberStanding, RolloutSentence } from './results.ts';
+import type { MemberStatus, RolloutSentence } from './results.ts';
 
 /** Largest number of members with a sentence of their own. The others are only counted. */
 const sentencesMax = 10;
@@ -23,7 +23,7 @@ const sentencesMax = 10;
 export const leaderSilentMs = 11 * 60_000;
 
 /** What is worst comes first. */
-const order: readonly MemberStanding['state'][] = [
+const order: readonly MemberStatus['state'][] = [
   'failing',
   'behind',
   'off',
@@ -34,17 +34,17 @@ const order: readonly MemberStanding['state'][] = [
   'revoked',
 ];
 
-function rankOf({ state, lost }: MemberStanding): number {
+function rankOf({ state, lost }: MemberStatus): number {
   return lost === true ? -1 : order.indexOf(state);
 }
 
 export function leaderSentences(
-  current: readonly MemberStanding[],
-  members: readonly MemberStanding[],
+  current: readonly MemberStatus[],
+  members: readonly MemberStatus[],
   ofTrial: readonly RolloutSentence[],
   failedParams: readonly string[] = [],
 ): RolloutSentence[] {
-  const isAsked = ({ troubles = [] }: MemberStanding) =>
+  const isAsked = ({ troubles = [] }: MemberStatus) =>
     Number(troubles.some((one) => blamesAny(one, failedParams)));
   const notable = members
     .filter(({ state, reason }) => state !== 'up-to-date' && (state !== 'applying' || reason !== null))
@@ -63,8 +63,8 @@ export function leaderSentences(
   return rest > 0 ? [...named, more] : [...named];
 }
 
-function headline(members: readonly MemberStanding[]): RolloutSentence {
-  const count = (wanted: MemberStanding['state']) => members.filter(({ state }) => state === wanted).length;
+function headline(members: readonly MemberStatus[]): RolloutSentence {
+  const count = (wanted: MemberStatus['state']) => members.filter(({ state }) => state === wanted).length;
   const [upToDate, applying] = [count('up-to-date'), count('applying')];
   const about = { next: null, fingerprint: null };
   if (members.length === 1 && upToDate === 1) {
@@ -89,7 +89,7 @@ function headline(members: readonly MemberStanding[]): RolloutSentence {
   };
 }
 
-function sentenceOf(member: MemberStanding): RolloutSentence {
+function sentenceOf(member: MemberStatus): RolloutSentence {
   const { label, text, text_form, next, state, fingerprint } = member;
   const mood = state === 'revoked' ? 'good' : state === 'applying' && next === null ? 'working' : 'bad';
   return {
@@ -177,7 +177,7 @@ export function doubtSentence({ parts, standing, say: moment }: MemberScene): Ro
 }
 
 /** How a member stands that has the leader's payload, as far as it knows. */
-export function ownSentence({ parts, standing }: MemberScene, own: MemberStanding): RolloutSentence {
+export function ownSentence({ parts, standing }: MemberScene, own: MemberStatus): RolloutSentence {
   if (own.state !== 'up-to-date') {
     const hasVerb = own.text_form === 'verb' || own.text_form === 'deed';
     const text = `This node${hasVerb ? '' : ':'} ${own.text}.`;

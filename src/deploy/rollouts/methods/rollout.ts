@@ -52,7 +52,7 @@ import {
   stepBack,
 } from '../words/member-words.ts';
 import { wantsSecret } from './followers.ts';
-import type { MemberStanding, Rollout, RolloutCounts, RolloutSentence } from './results.ts';
+import type { MemberStatus, Rollout, RolloutCounts, RolloutSentence } from './results.ts';
 import {
   badSentence,
   doubtSentence,
@@ -122,22 +122,22 @@ function doubtOf(scene: Scene): RolloutSentence | null {
   return scene.standing.role === 'leader' ? null : (removalSentence(scene) ?? doubtSentence(scene));
 }
 
-function inWords(scene: Scene, members: readonly JudgedMember[], isInDoubt: boolean): MemberStanding[] {
+function inWords(scene: Scene, members: readonly JudgedMember[], isInDoubt: boolean): MemberStatus[] {
   const leads = scene.standing.role === 'leader';
   return members.map((member) =>
-    leads ? standingOf(scene, member) : asMemberSees(scene, member, isInDoubt),
+    leads ? memberStatusOf(scene, member) : asMemberSees(scene, member, isInDoubt),
   );
 }
 
 /** Only these members are put into words, which costs more than judging all. */
-export function standingsOf(parts: DeployView, fingerprints: ReadonlySet<string>): readonly MemberStanding[] {
+export function statusesOf(parts: DeployView, fingerprints: ReadonlySet<string>): readonly MemberStatus[] {
   const scene = sceneOf(parts);
   if (scene === null) return [];
   const asked = scene.verdicts.members.filter(({ fp }) => fingerprints.has(fp));
   const revoked = revokedMembers(scene, recentRemovals(scene, fingerprints));
   const machines = asked.map((member) => machineOf(parts, member));
-  const standings = inWords(scene, asked, doubtOf(scene) !== null);
-  return [...standings.map((standing, index) => Object.assign(standing, machines[index])), ...revoked];
+  const statuses = inWords(scene, asked, doubtOf(scene) !== null);
+  return [...statuses.map((status, index) => Object.assign(status, machines[index])), ...revoked];
 }
 
 export function rolloutCountsOf(parts: DeployView): RolloutCounts | null {
@@ -145,7 +145,7 @@ export function rolloutCountsOf(parts: DeployView): RolloutCounts | null {
   const scene = sceneOf(parts);
   if (scene === null) return null;
   const { members, wanted, isThrough } = scene.verdicts;
-  const states = new Map<MemberStanding['state'], number>([['revoked', recentRemovals(scene).length]]);
+  const states = new Map<MemberStatus['state'], number>([['revoked', recentRemovals(scene).length]]);
   for (const { verdict } of members) states.set(verdict.state, (states.get(verdict.state) ?? 0) + 1);
   const lost = members.filter(({ verdict }) => verdict.lostAfter?.seq === wanted.newest.seq).length;
   const unhealthy = members.filter(({ evidence }) =>
@@ -190,7 +190,7 @@ function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: reado
       ? [doubt]
       : own === undefined
         ? []
-        : [ownSentence(scene, standingOf(scene, own, { isHere: true }))];
+        : [ownSentence(scene, memberStatusOf(scene, own, { isHere: true }))];
   const leaderSaid = knownReports(parts).known.get(standing.leaderFingerprint)?.report.seq ?? 0;
   return {
     is_member: true,
@@ -214,8 +214,8 @@ function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: reado
 // g[impl report.shared-failures]
 function briefOf(
   { parts, standing, payload, verdicts, failures: present, failedParams }: Scene,
-  current: readonly MemberStanding[],
-  members: readonly MemberStanding[],
+  current: readonly MemberStatus[],
+  members: readonly MemberStatus[],
 ): Pick<Rollout, 'brief'> {
   const aborting = payload === null ? [] : failuresOfAbort(parts, payload);
   const past = aborting.filter(
@@ -274,7 +274,7 @@ const outside: Rollout = {
   members: [],
 };
 
-function standingOf(scene: Scene, member: JudgedMember, { isHere = false } = {}): MemberStanding {
+function memberStatusOf(scene: Scene, member: JudgedMember, { isHere = false } = {}): MemberStatus {
   const { fp: fingerprint, label, evidence, verdict } = member;
   const { heard } = evidence;
   const { state, lostAfter } = verdict;
@@ -408,7 +408,7 @@ function optionalFields(
     ...(healing !== null && {
       healed: { at: healing.at, id: healing.id, lost: healing.lost, lost_count: healing.lostCount },
     }),
-  } satisfies Partial<MemberStanding>;
+  } satisfies Partial<MemberStatus>;
 }
 
 /** The member's troubles in display order, the cause of each, and the likely cause of its loss or of its first trouble. */
@@ -487,11 +487,11 @@ function invitedMs({ parts, verdicts, effectOf, offsetMs }: Scene, fingerprint: 
 }
 
 /** States that follow from silence: only the leader can tell, because every member reports to it. */
-const uncertain: readonly MemberStanding['state'][] = ['off', 'silent', 'applying', 'invited'];
+const uncertain: readonly MemberStatus['state'][] = ['off', 'silent', 'applying', 'invited'];
 
 /** On a node that does not lead. `isInDoubt`: the payload that it judges by may not be the leader's. */
-function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): MemberStanding {
-  const member = standingOf(scene, judged);
+function asMemberSees(scene: Scene, judged: JudgedMember, isInDoubt: boolean): MemberStatus {
+  const member = memberStatusOf(scene, judged);
   const { state, seq, is_self } = member;
   const isKnown = state === 'up-to-date' ? !isInDoubt : is_self || !uncertain.includes(state);
   if (isKnown) return member;
@@ -526,9 +526,9 @@ function recentRemovals({ parts: { store }, nowMs, offsetMs }: Scene, among?: Re
 }
 
 /** A stored removal may lack the label, which is then read from the last payload that listed the member. */
-function revokedMembers(scene: Scene, removals = recentRemovals(scene)): MemberStanding[] {
+function revokedMembers(scene: Scene, removals = recentRemovals(scene)): MemberStatus[] {
   const { parts, offsetMs, say: moment } = scene;
-  const revoked: MemberStanding[] = [];
+  const revoked: MemberStatus[] = [];
   const noted = removals.length === 0 ? [] : parts.store.note(lastRemovedNote);
   for (const { fingerprint, removedAtSeq, removedMs } of removals) {
     const label =

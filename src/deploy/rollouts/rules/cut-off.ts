@@ -11,7 +11,7 @@
 
 import { detailsOf, type Upstream, upstreamPrefixOf } from '../../../protocol/index.ts';
 import type { KnownReport, RelayState } from '../../../protocol/reports/report-relay.ts';
-import type { CutOff, MemberEvidence, Wanted } from './member-standing.ts';
+import type { CutOff, MemberEvidence, Wanted } from './member-status.ts';
 
 interface LeaderKnowledge {
   readonly ownFingerprint: string;

@@ -29,7 +29,7 @@ import {
   type MemberEvidence,
   type MemberVerdict,
   type Wanted,
-} from './member-standing.ts';
+} from './member-status.ts';
 
 /** Times are milliseconds by the node's monotonic clock. */
 interface GroveEvidence {

@@ -12,7 +12,7 @@
 import { type AppTrouble, detailsOf, hasPassed, listedAppsOf } from '../../../protocol/index.ts';
 import { awaitsCure, blamesAny } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
-import type { Wanted } from './member-standing.ts';
+import type { Wanted } from './member-status.ts';
 
 /** What a stored version did. */
 export interface VersionEffect {

@@ -27,7 +27,7 @@ import { appObstacle, cannotRunAny, isAppObstacle } from './app-readiness.ts';
 import { blamesAny, isWait, type Outcome, outcomeOfApps, troublesOf, troublesWith } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { isRestartSkipped, mayHaveApp } from './member-requests.ts';
-import type { Said } from './member-standing.ts';
+import type { Said } from './member-status.ts';
 
 export interface GroveNow {
   readonly payload: Payload;

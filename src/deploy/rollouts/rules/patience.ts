@@ -14,7 +14,7 @@ import { finalExitCode } from '../../apps/rules/app-outcomes.ts';
 import { isTemporary } from '../../apps/rules/app-phase.ts';
 import { isStalledBeforeProbation, type Outcome } from './app-troubles.ts';
 import type { ChangeProgress } from './change-progress.ts';
-import { answerWithinMs } from './member-standing.ts';
+import { answerWithinMs } from './member-status.ts';
 
 /** What the command waits for. */
 export interface Wait {

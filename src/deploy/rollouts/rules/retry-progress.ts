@@ -11,7 +11,7 @@ import { type ChangeProgress, prospectOf } from './change-progress.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { type GroveNow, outcomeOf } from './member-outcome.ts';
 import { mayHaveApp } from './member-requests.ts';
-import { holdsUpWait } from './member-standing.ts';
+import { holdsUpWait } from './member-status.ts';
 
 // g[impl retry.wait]
 /** The state `rolled-back` says that waiting is of no use for any awaited member. `published`: the payload of the request. */

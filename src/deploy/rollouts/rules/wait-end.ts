@@ -7,7 +7,7 @@
 import type { TrialMember } from '../../trials/rules/judge-tester.ts';
 import { appsAwaitingWindow, type WindowWait, windowWaits } from '../../windows/rules/window-waits.ts';
 import { type ChangeProgress, prospectOf } from './change-progress.ts';
-import { holdsUpWait } from './member-standing.ts';
+import { holdsUpWait } from './member-status.ts';
 import { fullPatience, type Patience, patienceAfter, type Wait, type WatchedMember } from './patience.ts';
 
 /** The leader's answers at one moment, for a version. */

@@ -7,7 +7,7 @@ import { cannotRunAny } from '../../rollouts/rules/app-readiness.ts';
 import type { Outcome } from '../../rollouts/rules/app-troubles.ts';
 import type { GroveVerdicts, JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
 import { outcomeOf } from '../../rollouts/rules/member-outcome.ts';
-import type { MemberEvidence, Wanted } from '../../rollouts/rules/member-standing.ts';
+import type { MemberEvidence, Wanted } from '../../rollouts/rules/member-status.ts';
 import { troubleReason } from '../../rollouts/rules/trouble-words.ts';
 
 /** These words are stable. */

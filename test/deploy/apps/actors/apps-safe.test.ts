@@ -68,7 +68,7 @@ async function restart(): Promise<void> {
   });
 }
 
-function standing(node = member) {
+function status(node = member) {
   const view = {
     system: node.system,
     store: node.store,
@@ -100,10 +100,10 @@ describe('a change with confirm', () => {
   it('is good once its probes have passed for long enough, and only then counts as applied', async () => {
     await begin({ confirm });
     await publish('better', 9_000);
-    expect(standing()).toEqual(['better', 'probation', 'applying']);
+    expect(status()).toEqual(['better', 'probation', 'applying']);
     expect(member.eventsOfType('grove.param-applied')).toHaveLength(1);
     grove.advance(2_000);
-    expect(standing()).toEqual(['better', 'idle', 'in-sync']);
+    expect(status()).toEqual(['better', 'idle', 'in-sync']);
     expect(member.eventsOfType('grove.param-applied')).toHaveLength(2);
     expect(member.hooks.files.journal.get('web')).toMatchObject({
       earlier: [],
@@ -130,7 +130,7 @@ describe('a change with confirm', () => {
     await begin({ confirm: { ...confirm, for_ms: 0 } });
     const times = startsIn(startMs);
     await publish('better', thenMs);
-    expect(standing()).toEqual(['better', 'idle', 'in-sync']);
+    expect(status()).toEqual(['better', 'idle', 'in-sync']);
     expect(times).toHaveLength(probes);
   });
 
@@ -147,7 +147,7 @@ describe('a change with confirm', () => {
       await publish('better', atMs);
       member.hooks.invocation = () => 'the next start';
       grove.advance(80_000);
-      expect(standing()[0]).toBe(value);
+      expect(status()[0]).toBe(value);
     },
   );
 
@@ -174,19 +174,19 @@ describe('a change with confirm', () => {
       ),
     });
     await publish('flapping', 72_000);
-    expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
+    expect(status()).toEqual(['good', 'rolled-back', 'rolled-back']);
   });
 
   // g[verify change.undo] g[verify change.remembered]
   it('is undone when its time runs out, is not tried again, and gives way to the next value', async () => {
     await begin({ confirm });
     await publish('fails confirm', 59_000);
-    expect(standing()).toEqual(['fails confirm', 'probation', 'applying']);
+    expect(status()).toEqual(['fails confirm', 'probation', 'applying']);
     // Requests that change nothing do not prolong the probation.
     await ask({ what: 'apply', definition: web({ confirm }) }, 2_000);
-    expect(standing().slice(0, 2)).toEqual(['good', 'undoing']);
+    expect(status().slice(0, 2)).toEqual(['good', 'undoing']);
     grove.advance(10_000);
-    expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
+    expect(status()).toEqual(['good', 'rolled-back', 'rolled-back']);
     const reason = 'the health check failed: the command of confirm exited with 1';
     expect(member.eventsOfType('AppRolledBack')).toMatchObject([
       { app: 'web', params: ['greeting'], reason },
@@ -198,9 +198,9 @@ describe('a change with confirm', () => {
     await restart();
     await leader.set('other', 'value');
     await ask({ what: 'apply', definition: web({ confirm }) }, 600_000);
-    expect([received(), standing()]).toEqual([[], ['good', 'rolled-back', 'rolled-back']]);
+    expect([received(), status()]).toEqual([[], ['good', 'rolled-back', 'rolled-back']]);
     await publish('better', 15_000);
-    expect([standing(), problemsOf(member)]).toEqual([['better', 'idle', 'in-sync'], []]);
+    expect([status(), problemsOf(member)]).toEqual([['better', 'idle', 'in-sync'], []]);
   });
 
   // g[verify change.back-to-good]
@@ -209,13 +209,13 @@ describe('a change with confirm', () => {
     await publish('fails confirm', 72_000);
     const runs = member.hooks.runs.length;
     await publish('good');
-    expect([standing(), problemsOf(member)]).toEqual([['good', 'idle', 'in-sync'], []]);
+    expect([status(), problemsOf(member)]).toEqual([['good', 'idle', 'in-sync'], []]);
     expect(member.hooks.runs).toHaveLength(runs);
     await restart();
     grove.advance(600_000);
-    expect([member.hooks.runs, standing()]).toEqual([[], ['good', 'idle', 'in-sync']]);
+    expect([member.hooks.runs, status()]).toEqual([[], ['good', 'idle', 'in-sync']]);
     await publish('fails confirm', 72_000);
-    expect(standing()).toEqual(['good', 'rolled-back', 'rolled-back']);
+    expect(status()).toEqual(['good', 'rolled-back', 'rolled-back']);
   });
 
   // g[verify change.verdict] g[verify change.remembered]
@@ -235,7 +235,7 @@ describe('a change with confirm', () => {
     await publish('unconfirmed', 5_000);
     await publish('fails confirm', 61_000);
     expect(received()).toEqual(['good', 'unconfirmed', 'fails confirm', 'good']);
-    expect(standing()[0]).toBe('good');
+    expect(status()[0]).toBe('good');
   });
 
   // g[verify change.newer-values]
@@ -243,7 +243,7 @@ describe('a change with confirm', () => {
     await begin({ confirm, check: commandOf('check') });
     await publish('unconfirmed', 5_000);
     await publish('fails check', 100_000);
-    expect([received(), standing()]).toEqual([
+    expect([received(), status()]).toEqual([
       ['good', 'unconfirmed', 'good'],
       ['good', 'retrying', 'failed'],
     ]);
@@ -255,17 +255,17 @@ describe('a change with confirm', () => {
     await publish('fails confirm', 50_000);
     await restart();
     grove.advance(59_000);
-    expect([received(), standing()[1]]).toEqual([[], 'probation']);
+    expect([received(), status()[1]]).toEqual([[], 'probation']);
     await restart();
     grove.advance(11_000);
-    expect([received(), standing()]).toEqual([['good'], ['good', 'rolled-back', 'rolled-back']]);
+    expect([received(), status()]).toEqual([['good'], ['good', 'rolled-back', 'rolled-back']]);
   });
 
   it('is undone when an operator cancels its probation', async () => {
     await begin({ confirm });
     await publish('other');
     await ask({ what: 'cancel' });
-    expect([standing()[0], lastError()]).toEqual(['good', 'cancelled by an operator']);
+    expect([status()[0], lastError()]).toEqual(['good', 'cancelled by an operator']);
   });
 
   // g[verify change.good-files-kept]
@@ -275,7 +275,7 @@ describe('a change with confirm', () => {
       await begin({ confirm, check: commandOf('check') });
       await publish(value, 400_000);
       editFile('by hand');
-      expect([standing()[0], received().at(-1)]).toEqual(['good', 'good']);
+      expect([status()[0], received().at(-1)]).toEqual(['good', 'good']);
       expect(lastError()).toMatch(/exited with 1/);
     },
   );
@@ -300,7 +300,7 @@ describe('a change with a link probe', () => {
       const node = nodeOf();
       firewall(node, direction);
       await begin({ confirm: linked }, node);
-      expect(standing(node)).toEqual(['good', 'idle', 'in-sync']);
+      expect(status(node)).toEqual(['good', 'idle', 'in-sync']);
       await publish('cut', 600_000);
       expect(received(node)).toEqual(['good', 'cut', 'good']);
       expect(node.eventsOfType('AppRolledBack')).toMatchObject([
@@ -349,7 +349,7 @@ describe('a change with a link probe', () => {
     ]);
     member.transport.drops.outbound = false;
     grove.advance(60_000);
-    expect(standing()).toEqual(['better', 'idle', 'in-sync']);
+    expect(status()).toEqual(['better', 'idle', 'in-sync']);
   });
 
   // g[verify change.unknown]
@@ -359,7 +359,7 @@ describe('a change with a link probe', () => {
     for (let outage = 0; outage < 6; outage += 1) {
       member.transport.drops.outbound = true;
       grove.advance(100_000);
-      expect(standing()[0]).toBe('good');
+      expect(status()[0]).toBe('good');
       member.transport.drops.outbound = false;
       grove.advance(6_000);
     }
@@ -372,7 +372,7 @@ describe('a change waits', () => {
   it('three seconds after a restart of a unit, takes the newest value, and does not wait for an operator', async () => {
     await begin({ restart: { unit: 'web.service', action: 'restart', timeout_ms: 1_000 } });
     for (const value of ['1', '2', '3', '4']) await publish(value, 500);
-    expect([received(), standing()[2]]).toEqual([['good', '1'], 'pending']);
+    expect([received(), status()[2]]).toEqual([['good', '1'], 'pending']);
     grove.advance(1_200);
     await ask({ what: 'run' }, 100);
     expect(received()).toEqual(['good', '1', '4', '4']);
@@ -425,13 +425,13 @@ describe('a held app', () => {
     await publish('better');
     await restart();
     grove.advance(600_000);
-    expect([received(), standing()]).toEqual([[], ['by hand', 'held', 'pending']]);
+    expect([received(), status()]).toEqual([[], ['by hand', 'held', 'pending']]);
     expect(problemsOf(member)).toMatchObject([{ code: 'app-held' }]);
     expect(await member.askApp('web', { what: 'run' })).toMatchObject({
       reason: { message: expect.stringContaining('apps resume web') },
     });
     await ask({ what: 'resume' });
-    expect(standing()).toEqual(['better', 'idle', 'in-sync']);
+    expect(status()).toEqual(['better', 'idle', 'in-sync']);
   });
 
   it('is repaired when the time of its hold is over', async () => {
@@ -439,9 +439,9 @@ describe('a held app', () => {
     await ask({ what: 'hold', lastGood: false, forMs: 7_200_000 });
     editFile('by hand');
     grove.advance(7_190_000);
-    expect(standing()[0]).toBe('by hand');
+    expect(status()[0]).toBe('by hand');
     grove.advance(10_000);
-    expect([standing(), member.eventsOfType('AppResumed').length]).toEqual([['good', 'idle', 'in-sync'], 1]);
+    expect([status(), member.eventsOfType('AppResumed').length]).toEqual([['good', 'idle', 'in-sync'], 1]);
   });
 
   it('is not undone while it is held on probation', async () => {
@@ -449,7 +449,7 @@ describe('a held app', () => {
     await publish('fails confirm');
     await ask({ what: 'hold', lastGood: false, forMs: null }, 600_000);
     await ask({ what: 'resume' }, 59_000);
-    expect(standing()).toEqual(['fails confirm', 'probation', 'applying']);
+    expect(status()).toEqual(['fails confirm', 'probation', 'applying']);
   });
 
   it.each([
@@ -459,7 +459,7 @@ describe('a held app', () => {
     await begin(change);
     await publish(value, 500);
     await ask({ what: 'hold', lastGood: true, forMs: null }, 600_000);
-    expect([received(), standing()]).toEqual([
+    expect([received(), status()]).toEqual([
       ['good', value, 'good'],
       ['good', 'held', 'rolled-back'],
     ]);
@@ -474,10 +474,10 @@ it('a file that differed at the upgrade is reported and stays, until somebody ch
   for (const _start of [1, 2]) {
     await restart();
     grove.advance(600_000);
-    expect([received(), standing()[0], problemsOf(member)[0]?.code]).toEqual([[], 'by hand', 'file-differs']);
+    expect([received(), status()[0], problemsOf(member)[0]?.code]).toEqual([[], 'by hand', 'file-differs']);
   }
   editFile('again');
-  expect(standing()[0]).toBe('good');
+  expect(status()[0]).toBe('good');
 });
 
 // g[verify report.apps]

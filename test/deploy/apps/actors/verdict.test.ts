@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { withFollowers } from '../../../../src/daemon/problems/reported-problems.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
-import { rolloutCountsOf, standingsOf } from '../../../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutCountsOf, statusesOf } from '../../../../src/deploy/rollouts/methods/rollout.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, create, map, paramOf } from './app-fixture.ts';
 
@@ -51,7 +51,7 @@ it('a member that vanishes before it confirms is lost after that version, and on
     states: new Map(Object.entries({ 'up-to-date': 2, off: 1, revoked: 0 })),
     ...{ lost: 1, unhealthy: 0, isThrough: false },
   });
-  expect(standingsOf(partsOf(leader), new Set([member.fingerprint]))).toMatchObject([
+  expect(statusesOf(partsOf(leader), new Set([member.fingerprint]))).toMatchObject([
     { state: 'off', lost: true },
   ]);
   await leader.set('greeting', 'hello');

@@ -371,15 +371,15 @@ it('a member whose key is on its way is not up to date, and its app waits withou
   await two.join(leader);
   await install(shop({ params: [paramOf('key', { secret: true })], follow: { key: 'key' } }), [two]);
   expect(await seen(two)).toMatchObject({ state: 'waiting', text: 'shop waits for the key of key' });
-  const standing = () => rollout(leader).members.find(({ label }) => label === 'node-5');
-  expect(standing()).toMatchObject({
+  const status = () => rollout(leader).members.find(({ label }) => label === 'node-5');
+  expect(status()).toMatchObject({
     state: 'applying',
     text: 'waits for the key of the secrets, since 12:00',
     groups: ['north'],
   });
   await leader.change({ kind: 'share-keys' });
   grove.advance(bakeMs + 20_000);
-  expect([standing()?.state, reported()]).toEqual(['up-to-date', ['started', 'passed', 'promoted']]);
+  expect([status()?.state, reported()]).toEqual(['up-to-date', ['started', 'passed', 'promoted']]);
 });
 
 // i[verify fleet.output]

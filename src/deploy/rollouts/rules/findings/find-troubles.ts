@@ -19,7 +19,7 @@ import {
 import type { Described } from '../../../../protocol/problems/problem.ts';
 import { troublesOf } from '../app-troubles.ts';
 import type { JudgedMember } from '../grove-verdicts.ts';
-import type { Said, VerdictCause } from '../member-standing.ts';
+import type { Said, VerdictCause } from '../member-status.ts';
 
 /** The part of a finding that its all-clear needs. */
 export interface Subject {

@@ -9,7 +9,7 @@ import {
   watchedWave,
 } from '../../../trials/rules/trial-notes.ts';
 import { mayFollow } from '../../../windows/rules/window-waits.ts';
-import type { Said } from '../member-standing.ts';
+import type { Said } from '../member-status.ts';
 import type { AbortedTrial } from './due-news.ts';
 import { appWords, refusalWords } from './find-troubles.ts';
 

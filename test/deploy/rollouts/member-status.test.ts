@@ -1,8 +1,8 @@
-/** The standing of a member (up to date, behind, off …), derived from its links and reports. */
+/** The status of a member (up to date, behind, off …), derived from its links and reports. */
 import { describe, expect, it } from 'vitest';
 import type { HeardReport } from '../../../src/protocol/reports/member-losses.ts';
 import type { MemberFacts } from './member-facts.ts';
-import { judgeStanding, lostMembers } from './member-facts.ts';
+import { judgeStatus, lostMembers } from './member-facts.ts';
 
 const published = 1_000_000;
 const newest = { seq: 7, publishedMs: published };
@@ -11,7 +11,7 @@ const later = published + 60_000;
 const apps = { followed: 1, waiting: 0, failing: 0 };
 const upToDate = { seq: 7, apps, problems: [] };
 
-function standing(facts: Partial<MemberFacts>, now = later) {
+function status(facts: Partial<MemberFacts>, now = later) {
   const known = {
     report: null,
     heardMs: 0,
@@ -21,52 +21,52 @@ function standing(facts: Partial<MemberFacts>, now = later) {
     hasJoined: true,
     ...facts,
   };
-  return judgeStanding(known, newest, now);
+  return judgeStatus(known, newest, now);
 }
 
 // g[verify report.standing]
 describe('a member', () => {
   it('is up to date when it has the newest version and its apps followed', () => {
-    expect(standing({ report: upToDate, heardMs: soon })).toBe('up-to-date');
+    expect(status({ report: upToDate, heardMs: soon })).toBe('up-to-date');
   });
 
   it('is applying while its apps take over new values, and in the first seconds after a publish', () => {
-    expect(standing({ report: { ...upToDate, apps: { ...apps, waiting: 1 } } })).toBe('applying');
-    expect(standing({ report: { ...upToDate, seq: 6 }, heardMs: published - 9_000 }, soon)).toBe('applying');
+    expect(status({ report: { ...upToDate, apps: { ...apps, waiting: 1 } } })).toBe('applying');
+    expect(status({ report: { ...upToDate, seq: 6 }, heardMs: published - 9_000 }, soon)).toBe('applying');
   });
 
   it('is failing when an app failed or has a value that does not fit', () => {
-    expect(standing({ report: { ...upToDate, apps: { ...apps, failing: 1 } } })).toBe('failing');
-    expect(standing({ report: { ...upToDate, problems: ['mapping-incompatible'] } })).toBe('failing');
+    expect(status({ report: { ...upToDate, apps: { ...apps, failing: 1 } } })).toBe('failing');
+    expect(status({ report: { ...upToDate, problems: ['mapping-incompatible'] } })).toBe('failing');
   });
 
   it('is behind at once when it reports a full disk or a parked version', () => {
     for (const code of ['store-degraded', 'created-in-future'])
-      expect(standing({ report: { seq: 6, apps, problems: [code] } }, soon)).toBe('behind');
+      expect(status({ report: { seq: 6, apps, problems: [code] } }, soon)).toBe('behind');
   });
 
   it('is behind when it reported an older version after the publish', () => {
-    expect(standing({ report: { ...upToDate, seq: 6 }, heardMs: published + 9_000 })).toBe('behind');
+    expect(status({ report: { ...upToDate, seq: 6 }, heardMs: published + 9_000 })).toBe('behind');
   });
 
   it('is silent when no report arrived since the publish', () => {
-    expect(standing({ report: { ...upToDate, seq: 6 }, heardMs: published - 9_000 })).toBe('silent');
-    expect(standing({ linkedSeq: 6 })).toBe('silent');
+    expect(status({ report: { ...upToDate, seq: 6 }, heardMs: published - 9_000 })).toBe('silent');
+    expect(status({ linkedSeq: 6 })).toBe('silent');
   });
 
   it('is off when its last link ended, even with the newest version, but not while it is linked', () => {
-    expect(standing({ report: upToDate, lostMs: soon })).toBe('off');
-    expect(standing({ report: upToDate, lostMs: soon, linkedSeq: 7 })).toBe('up-to-date');
+    expect(status({ report: upToDate, lostMs: soon })).toBe('off');
+    expect(status({ report: upToDate, lostMs: soon, linkedSeq: 7 })).toBe('up-to-date');
   });
 
   it('is silent after a start of this node, until it is linked again', () => {
-    expect(standing({ report: upToDate, isAwaited: true })).toBe('silent');
-    expect(standing({ report: upToDate, isAwaited: true, linkedSeq: 7 })).toBe('up-to-date');
+    expect(status({ report: upToDate, isAwaited: true })).toBe('silent');
+    expect(status({ report: upToDate, isAwaited: true, linkedSeq: 7 })).toBe('up-to-date');
   });
 
   it('is invited while no node has ever been linked with it', () => {
-    expect(standing({ hasJoined: false })).toBe('invited');
-    expect(standing({ hasJoined: true })).toBe('unknown');
+    expect(status({ hasJoined: false })).toBe('invited');
+    expect(status({ hasJoined: true })).toBe('unknown');
   });
 });
 
