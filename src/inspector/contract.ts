@@ -369,7 +369,7 @@ export type PageQuery =
   | '/page/former';
 
 /** How a member stands, worst first. Finer than `MemberStatus.state`: `lost` is off, `undid` failing, `probation` and `window` applying, `follows` up to date. */
-export const stands = [
+export const statusCategories = [
   'lost',
   'undid',
   'failing',
@@ -385,26 +385,27 @@ export const stands = [
   'follows',
   'revoked',
 ] as const;
-export type Stand = (typeof stands)[number];
-export type StandCounts = { readonly [stand in Stand]?: number };
+export type StatusCategory = (typeof statusCategories)[number];
+export type CategoryCounts = { readonly [category in StatusCategory]?: number };
 
 /** The words after a number of members: "1 fails", "2 fail". The search for members knows them too. */
-export const standWords: { readonly [stand in Stand]: readonly [one: string, many: string] } = {
-  lost: ['lost after it', 'lost after it'],
-  undid: ['undid it', 'undid it'],
-  failing: ['fails', 'fail'],
-  behind: ['behind', 'behind'],
-  off: ['off', 'off'],
-  silent: ['silent', 'silent'],
-  probation: ['on probation', 'on probation'],
-  applying: ['applying it', 'applying it'],
-  fetching: ['is fetching files', 'are fetching files'],
-  window: ['waits for its window', 'wait for their windows'],
-  invited: ['invited', 'invited'],
-  unknown: ['not known', 'not known'],
-  follows: ['up to date', 'up to date'],
-  revoked: ['revoked', 'revoked'],
-};
+export const categoryWords: { readonly [category in StatusCategory]: readonly [one: string, many: string] } =
+  {
+    lost: ['lost after it', 'lost after it'],
+    undid: ['undid it', 'undid it'],
+    failing: ['fails', 'fail'],
+    behind: ['behind', 'behind'],
+    off: ['off', 'off'],
+    silent: ['silent', 'silent'],
+    probation: ['on probation', 'on probation'],
+    applying: ['applying it', 'applying it'],
+    fetching: ['is fetching files', 'are fetching files'],
+    window: ['waits for its window', 'wait for their windows'],
+    invited: ['invited', 'invited'],
+    unknown: ['not known', 'not known'],
+    follows: ['up to date', 'up to date'],
+    revoked: ['revoked', 'revoked'],
+  };
 
 /** An entry of `/page/names`, which lists all members, and of `/page/former`, which lists those that were revoked. */
 export interface MemberName {
@@ -424,7 +425,7 @@ export interface GroveStanding {
     readonly sentences: readonly RolloutSentence[];
     readonly failures: readonly SharedFailure[];
   };
-  readonly counts: StandCounts;
+  readonly counts: CategoryCounts;
   /** This node, the leader, and the members that the sentences are about. */
   readonly named: readonly MemberRow[];
   /** Why members are not up to date, worst first: one entry for all members with the same reason. */
@@ -444,7 +445,7 @@ export interface GroveStanding {
 
 export interface SharedTrouble
   extends Partial<Pick<MemberStatus, 'text_form' | 'fingerprint' | 'cause_seq' | 'way_back'>> {
-  readonly stand: Stand;
+  readonly stand: StatusCategory;
   readonly app: string | null;
   /** Follows the label of a member. */
   readonly text: string;
@@ -458,7 +459,7 @@ export type MembersWanted = {
   readonly time_zone?: string;
   /** Words that a member has all of, in its label, groups, program, fingerprint or state. */
   readonly find?: string;
-  readonly state?: Stand;
+  readonly state?: StatusCategory;
   readonly group?: string;
   readonly program?: string;
   readonly offset?: number;
@@ -470,7 +471,7 @@ export const findCharactersMax = 100;
 /** `/page/members`: a part of the members that match, worst first and then in the natural order of their labels. */
 export interface MembersPage {
   /** Of the members that match everything but `state`. */
-  readonly counts: StandCounts;
+  readonly counts: CategoryCounts;
   readonly matching: number;
   /** The place of the first row. Less than asked for when fewer members match. */
   readonly offset: number;
@@ -495,7 +496,7 @@ export interface MemberRow
     | 'cause_seq'
     | 'way_back'
   > {
-  readonly stand: Stand;
+  readonly stand: StatusCategory;
   /** The version of its program; null when the member has not reported. */
   readonly program: string | null;
   readonly groups: readonly string[];

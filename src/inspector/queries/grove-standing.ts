@@ -3,14 +3,19 @@
 import type { DeployNode } from '../../deploy/method.ts';
 import type { MemberStatus, Rollout } from '../../deploy/rollouts/methods/results.ts';
 import { trialStatusOf } from '../../deploy/trials/methods/trial-view.ts';
-import { type GroveStanding, type SharedTrouble, type Stand, stands } from '../contract.ts';
-import { countStands, rowOf, standOf } from './member-rows.ts';
+import {
+  type GroveStanding,
+  type SharedTrouble,
+  type StatusCategory,
+  statusCategories,
+} from '../contract.ts';
+import { categoryOf, countCategories, rowOf } from './member-rows.ts';
 import { type Recent, recentVersions } from './recent-versions.ts';
 
 const troublesMax = 5;
 
 /** Members in these states are held up by an app or by the version itself. */
-const troubled: ReadonlySet<Stand> = new Set(['lost', 'undid', 'failing', 'behind', 'probation']);
+const troubled: ReadonlySet<StatusCategory> = new Set(['lost', 'undid', 'failing', 'behind', 'probation']);
 
 export function createStanding(served: DeployNode): (rollout: Rollout) => Promise<GroveStanding> {
   // The history and an ended trial are slow to read, and change only with the version.
@@ -34,7 +39,7 @@ export function createStanding(served: DeployNode): (rollout: Rollout) => Promis
     return {
       ...{ seq, published_at, is_complete, sentences, trial, ...known.recent },
       ...(brief && { brief }),
-      counts: countStands(members),
+      counts: countCategories(members),
       named: named.map(rowOf),
       troubles: sharedTroubles(members),
     };
@@ -51,13 +56,13 @@ async function trialAt(served: DeployNode, seq: number | null): Promise<GroveSta
 function sharedTroubles(members: readonly MemberStatus[]): readonly SharedTrouble[] {
   const troubles = new Map<string, SharedTrouble>();
   for (const member of members) {
-    const stand = standOf(member);
-    if (!troubled.has(stand)) continue;
+    const category = categoryOf(member);
+    if (!troubled.has(category)) continue;
     const { fingerprint, label, text, text_form = 'state', reason, cause_seq, way_back } = member;
     const app = member.troubles?.[0]?.app ?? null;
-    const key = `${stand} ${app} ${reason}`;
+    const key = `${category} ${app} ${reason}`;
     const first = troubles.get(key) ?? {
-      stand,
+      stand: category,
       app,
       text,
       text_form,
@@ -71,7 +76,9 @@ function sharedTroubles(members: readonly MemberStatus[]): readonly SharedTroubl
   }
   return [...troubles.values()]
     .sort(
-      (left, right) => stands.indexOf(left.stand) - stands.indexOf(right.stand) || right.count - left.count,
+      (left, right) =>
+        statusCategories.indexOf(left.stand) - statusCategories.indexOf(right.stand) ||
+        right.count - left.count,
     )
     .slice(0, troublesMax);
 }

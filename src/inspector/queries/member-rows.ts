@@ -1,16 +1,16 @@
 /** A member of the rollout as the page shows and counts it. */
 
 import type { MemberStatus } from '../../deploy/rollouts/methods/results.ts';
-import type { MemberRow, Stand, StandCounts } from '../contract.ts';
+import type { CategoryCounts, MemberRow, StatusCategory } from '../contract.ts';
 
-export function standOf({
+export function categoryOf({
   state,
   lost,
   has_undone,
   is_on_probation,
   window_opens_at,
   fetch,
-}: MemberStatus): Stand {
+}: MemberStatus): StatusCategory {
   if (lost === true) return 'lost';
   if (state === 'failing' && has_undone === true) return 'undid';
   if (state === 'applying' && is_on_probation === true) return 'probation';
@@ -23,11 +23,11 @@ export function rowOf(member: MemberStatus): MemberRow {
   const { fingerprint, label, text, text_form, reason, next, actions, seq, cause_seq, way_back } = member;
   // This node hears itself at every moment, which would be a change in every round.
   const heard_at = member.is_self ? null : member.heard_at;
-  const [stand, program, groups] = [standOf(member), programOf(member), groupsOf(member)];
+  const [category, program, groups] = [categoryOf(member), programOf(member), groupsOf(member)];
   return {
     fingerprint,
     label,
-    stand,
+    stand: category,
     text,
     reason,
     next,
@@ -51,8 +51,8 @@ export function groupsOf({ groups = [] }: MemberStatus): readonly string[] {
   return groups;
 }
 
-export function countStands(members: readonly MemberStatus[]): StandCounts {
-  return Object.fromEntries(countEach(members.map(standOf)));
+export function countCategories(members: readonly MemberStatus[]): CategoryCounts {
+  return Object.fromEntries(countEach(members.map(categoryOf)));
 }
 
 export function countEach(names: readonly string[]): ReadonlyMap<string, number> {

@@ -3,8 +3,14 @@ import * as z from 'zod';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { MemberStatus, Rollout } from '../../deploy/rollouts/methods/results.ts';
 import { foldForSearch, naturalOrder } from '../../text/index.ts';
-import { findCharactersMax, type MemberRow, type MembersPage, stands, standWords } from '../contract.ts';
-import { countEach, countStands, groupsOf, programOf, rowOf, standOf } from './member-rows.ts';
+import {
+  categoryWords,
+  findCharactersMax,
+  type MemberRow,
+  type MembersPage,
+  statusCategories,
+} from '../contract.ts';
+import { categoryOf, countCategories, countEach, groupsOf, programOf, rowOf } from './member-rows.ts';
 
 /** More than a grove has members. */
 const rowsMax = 10_000;
@@ -14,7 +20,7 @@ export const wantedSchema = z.strictObject({
   // A browser may know a zone that the node does not: times are then in the node's own.
   time_zone: z.string().max(64).default(''),
   find: z.string().max(findCharactersMax).default(''),
-  state: z.enum(stands).nullable().default(null),
+  state: z.enum(statusCategories).nullable().default(null),
   group: z.string().max(256).default(''),
   program: z.string().max(256).default(''),
   offset: z.int().min(0).default(0),
@@ -33,10 +39,10 @@ export function createMembersPage(served: DeployNode): (rollout: Rollout, wanted
     }
     const found = members.filter(matcherOf(wanted));
     const matching = found
-      .filter((member) => wanted.state === null || standOf(member) === wanted.state)
+      .filter((member) => wanted.state === null || categoryOf(member) === wanted.state)
       .map((member) => ({
         member,
-        rank: stands.indexOf(standOf(member)),
+        rank: statusCategories.indexOf(categoryOf(member)),
         place: places.get(member.label) ?? 0,
       }))
       .sort((left, right) => left.rank - right.rank || left.place - right.place);
@@ -45,7 +51,7 @@ export function createMembersPage(served: DeployNode): (rollout: Rollout, wanted
     const offset = Math.min(wanted.offset, lastOffset);
     const current = members.filter(({ state }) => state !== 'revoked');
     return {
-      counts: countStands(found),
+      counts: countCategories(found),
       matching: matching.length,
       offset,
       rows: withPeers(
@@ -83,7 +89,7 @@ function matcherOf({ find, group, program }: Wanted): (member: MemberStatus) => 
 /** A member that undid a change is found as one that fails too, and a lost one as off. */
 function searchedText(member: MemberStatus): string {
   const { label, text, state, is_leader } = member;
-  const alike = state === 'failing' || state === 'off' ? standWords[state] : [];
+  const alike = state === 'failing' || state === 'off' ? categoryWords[state] : [];
   const role = `${is_leader ? 'leader' : ''} ${member.is_in_trial === true ? 'in the trial' : ''}`;
   const parts = [
     label,
@@ -92,7 +98,7 @@ function searchedText(member: MemberStatus): string {
     role,
     programOf(member),
     ...groupsOf(member),
-    ...standWords[standOf(member)],
+    ...categoryWords[categoryOf(member)],
   ];
   return foldForSearch([...parts, ...alike].join(' '));
 }

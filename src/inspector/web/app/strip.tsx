@@ -5,7 +5,7 @@ import type { GroveStanding, SharedTrouble } from '../../contract.ts';
 import { can, standingQuery } from '../data/node.ts';
 import { leaderVerdict } from '../data/verdict.ts';
 import { openDialog, revertTarget, revertTitle, type UndoTarget } from '../grove/dialog-state.ts';
-import { Counts, StandBar } from '../parts/counts.tsx';
+import { CategoryBar, Counts } from '../parts/counts.tsx';
 import { useHeight } from '../parts/height.ts';
 import { Icon } from '../parts/icon.tsx';
 import { now } from '../parts/time.tsx';
@@ -24,7 +24,11 @@ export function Strip() {
   const { seq, published_at, troubles, trial } = standing;
   const isTrying = trial !== null && trial.state !== 'promoted' && trial.state !== 'aborted';
   const isRecent = now.value - Date.parse(published_at ?? '') < recentMs;
-  const news = [seq, trial?.state, ...troubles.map(({ stand, app }) => `${stand} ${app}`)].join();
+  const news = [
+    seq,
+    trial?.state,
+    ...troubles.map(({ stand: category, app }) => `${category} ${app}`),
+  ].join();
   if ((!isRecent && !isTrying && troubles.length === 0) || dismissed.value === news) return null;
   // The overview shows the failures, with the same counts and the same Undo.
   if (standing.brief !== undefined && route.value.view === 'overview') return null;
@@ -55,7 +59,7 @@ function Landing({ standing, isStale, dismiss }: LandingProps) {
       class={`strip ${isStale ? 'stale' : leaderVerdict(standing).tone}`}
       aria-label="The newest version"
     >
-      <StandBar counts={counts} />
+      <CategoryBar counts={counts} />
       <div class="strip-words" role="status">
         <p class="strip-counts">
           <strong>Version {seq}:</strong> <Counts counts={counts} />
@@ -103,10 +107,10 @@ function undoOffered({ seq, change, troubles: [trouble] }: GroveStanding): numbe
 }
 
 function Trouble({ trouble, others }: { readonly trouble: SharedTrouble; readonly others: number }) {
-  const { stand, app, text, text_form, label, count } = trouble;
+  const { stand: category, app, text, text_form, label, count } = trouble;
   return (
     <>
-      <a href={addressOf('members', { options: { state: stand } })}>
+      <a href={addressOf('members', { options: { state: category } })}>
         <bdi>{label}</bdi>
         {count > 1 && ` and ${count - 1} more`}
       </a>

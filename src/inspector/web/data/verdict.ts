@@ -1,11 +1,11 @@
 /** The state of the grove in a few words and one colour, for the header, the tab's title and the strip. */
 import {
+  type CategoryCounts,
+  categoryWords,
   type GroveStanding,
   type GroveStatus,
-  type Stand,
-  type StandCounts,
-  stands,
-  standWords,
+  type StatusCategory,
+  statusCategories,
 } from '../../contract.ts';
 import { stateWords, type Tone } from './plain-words.ts';
 
@@ -14,7 +14,7 @@ export interface Verdict {
   readonly tone: Tone;
 }
 
-export const standTones: { readonly [stand in Stand]: Tone } = {
+export const categoryTones: { readonly [category in StatusCategory]: Tone } = {
   lost: 'bad',
   undid: 'bad',
   failing: 'bad',
@@ -32,12 +32,12 @@ export const standTones: { readonly [stand in Stand]: Tone } = {
 };
 
 /** "44 up to date", "1 undid it". */
-export function countWords(stand: Stand, count: number): string {
-  return `${count.toLocaleString('en')} ${standWords[stand][count === 1 ? 0 : 1]}`;
+export function countWords(category: StatusCategory, count: number): string {
+  return `${count.toLocaleString('en')} ${categoryWords[category][count === 1 ? 0 : 1]}`;
 }
 
 /** Members that have the version come first, and unreachable members last. */
-const shown: readonly Stand[] = [
+const shown: readonly StatusCategory[] = [
   'follows',
   'probation',
   'applying',
@@ -54,12 +54,14 @@ const shown: readonly Stand[] = [
 ];
 
 /** The states that have members, in the order of the strip. */
-export function countsInOrder(counts: StandCounts): readonly (readonly [Stand, number])[] {
-  return shown.flatMap((stand) => (counts[stand] === undefined ? [] : [[stand, counts[stand]] as const]));
+export function countsInOrder(counts: CategoryCounts): readonly (readonly [StatusCategory, number])[] {
+  return shown.flatMap((category) =>
+    counts[category] === undefined ? [] : [[category, counts[category]] as const],
+  );
 }
 
-function worstStand(counts: StandCounts): Stand {
-  return stands.find((stand) => counts[stand] !== undefined) ?? 'follows';
+function worstCategory(counts: CategoryCounts): StatusCategory {
+  return statusCategories.find((category) => counts[category] !== undefined) ?? 'follows';
 }
 
 // w[impl view.header]
@@ -90,19 +92,19 @@ export function leaderVerdict({ counts, trial }: GroveStanding): Verdict {
 }
 
 /** The header names no version that "it" could refer to. */
-const headerWords: { readonly [stand in Stand]?: string } = {
+const headerWords: { readonly [category in StatusCategory]?: string } = {
   lost: 'lost after a change',
   undid: 'undid a change',
   applying: 'applying a change',
 };
 
-function membersVerdict(counts: StandCounts): Verdict {
-  const worst = worstStand(counts);
+function membersVerdict(counts: CategoryCounts): Verdict {
+  const worst = worstCategory(counts);
   if (worst === 'follows') return { word: 'up to date', tone: 'good' };
   const count = counts[worst] ?? 0;
   const own = headerWords[worst];
   const word = own === undefined ? countWords(worst, count) : `${count.toLocaleString('en')} ${own}`;
-  return { word, tone: standTones[worst] };
+  return { word, tone: categoryTones[worst] };
 }
 
 function ownVerdict({ sentences: [first] }: GroveStanding): Verdict {

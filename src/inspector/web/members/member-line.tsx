@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import type { MemberRow } from '../../contract.ts';
 import { route } from '../app/route.ts';
 import { can, isStandby } from '../data/node.ts';
-import { standTones } from '../data/verdict.ts';
+import { categoryTones } from '../data/verdict.ts';
 import { MemberApps } from '../fleet/member-apps.tsx';
 import { Advice } from '../grove/advice.tsx';
 import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
@@ -27,7 +27,7 @@ interface MemberLineProps extends MemberProps {
 }
 
 export function MemberLine({ member, status, chosen, choose }: MemberLineProps) {
-  const { fingerprint, label, stand, text, groups, program } = member;
+  const { fingerprint, label, stand: category, text, groups, program } = member;
   const [isOpen, setOpen] = useState(() => fingerprint.startsWith(route.peek().options.open ?? '-'));
   return (
     <li data-member={label}>
@@ -36,7 +36,7 @@ export function MemberLine({ member, status, chosen, choose }: MemberLineProps) 
           <input
             type="checkbox"
             aria-label={`Select ${label}`}
-            disabled={stand === 'revoked'}
+            disabled={category === 'revoked'}
             checked={chosen.has(fingerprint)}
             onChange={(event) => choose(withChoice(chosen, [member], event.currentTarget.checked))}
           />
@@ -57,8 +57,8 @@ export function MemberLine({ member, status, chosen, choose }: MemberLineProps) 
           {isStandby(fingerprint) && <span class="tag plain-tag">standby</span>}
           {fingerprint === status.own_fp && <span class="tag plain-tag">this node</span>}
         </span>
-        <span class={`member-state ${standTones[stand]}`}>
-          <span class={`dot ${standTones[stand]}`} /> {text}
+        <span class={`member-state ${categoryTones[category]}`}>
+          <span class={`dot ${categoryTones[category]}`} /> {text}
         </span>
         <span class="member-groups">
           {groups.map((group) => (

@@ -1,10 +1,10 @@
 /** The members, a screenful at a time: the node searches, counts and sorts them, and the address keeps what is asked for. */
 import '../styles/members.css';
 import { useState } from 'preact/hooks';
-import { type MembersPage, type MembersWanted, stands } from '../../contract.ts';
+import { type MembersPage, type MembersWanted, statusCategories } from '../../contract.ts';
 import { route, setOptions } from '../app/route.ts';
 import { membersPageQuery } from '../data/node.ts';
-import { countWords, standTones } from '../data/verdict.ts';
+import { categoryTones, countWords } from '../data/verdict.ts';
 import { openDialog } from '../grove/dialog-state.ts';
 import { Find, findText } from '../grove/find.tsx';
 import { LeaderOnly, leads, type StatusInGrove } from '../grove/leader-only.tsx';
@@ -25,12 +25,12 @@ export function MembersView() {
 /** What the address asks for. It may have been typed by hand. */
 function filterOf(): MembersWanted {
   const { state, group = '', program = '' } = route.value.options;
-  const stand = stands.find((name) => name === state);
+  const category = statusCategories.find((name) => name === state);
   return {
     find: findText(),
     group: group.slice(0, 256),
     program: program.slice(0, 256),
-    ...(stand === undefined ? {} : { state: stand }),
+    ...(category === undefined ? {} : { state: category }),
   };
 }
 
@@ -109,16 +109,16 @@ function States({ page: { counts } }: { readonly page: MembersPage }) {
       <button type="button" aria-pressed={chosen === undefined} onClick={() => choose(null)}>
         All
       </button>
-      {stands
-        .filter((stand) => counts[stand] !== undefined || stand === chosen)
-        .map((stand) => (
+      {statusCategories
+        .filter((category) => counts[category] !== undefined || category === chosen)
+        .map((category) => (
           <button
-            key={stand}
+            key={category}
             type="button"
-            aria-pressed={stand === chosen}
-            onClick={() => choose(stand === chosen ? null : stand)}
+            aria-pressed={category === chosen}
+            onClick={() => choose(category === chosen ? null : category)}
           >
-            <span class={`dot ${standTones[stand]}`} /> {countWords(stand, counts[stand] ?? 0)}
+            <span class={`dot ${categoryTones[category]}`} /> {countWords(category, counts[category] ?? 0)}
           </button>
         ))}
     </fieldset>

@@ -31,7 +31,7 @@ export function Selection({ page, filter, chosen, choose }: SelectionProps) {
     choose(withChoice(chosen, all.rows, true));
     setWantsAll(false);
   }, [all, chosen, choose]);
-  const rows = page.rows.filter(({ stand }) => stand !== 'revoked');
+  const rows = page.rows.filter(({ stand: category }) => category !== 'revoked');
   const areChosen = rows.length > 0 && rows.every(({ fingerprint }) => chosen.has(fingerprint));
   const changeGroups = () => {
     openDialog.value = { kind: 'groups', members: [...chosen.values()], done: () => choose(new Map()) };

@@ -2,7 +2,7 @@
 import type { TokenRow } from '../../contract.ts';
 import { can, timeZone } from '../data/node.ts';
 import { query } from '../data/query.ts';
-import { standTones } from '../data/verdict.ts';
+import { categoryTones } from '../data/verdict.ts';
 import { openDialog } from '../grove/dialog-state.ts';
 import { Loaded } from '../parts/loaded.tsx';
 import { Section } from '../parts/section.tsx';
@@ -93,9 +93,9 @@ export function Arrivals({ token: { used, uses, arrivals } }: { readonly token: 
         {used === 0 ? 'Waiting for the first machine…' : `${used} of ${uses} arrived`}
       </h3>
       <ul>
-        {arrivals.map(({ fingerprint, label, host, stand, text }) => (
+        {arrivals.map(({ fingerprint, label, host, stand: category, text }) => (
           <li key={fingerprint}>
-            <span class={`dot ${standTones[stand]}`} /> <bdi>{label}</bdi>{' '}
+            <span class={`dot ${categoryTones[category]}`} /> <bdi>{label}</bdi>{' '}
             <span class="faint">
               {host !== null && host !== label && `on ${host}, `}
               {text}

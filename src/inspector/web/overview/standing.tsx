@@ -3,9 +3,9 @@
 import type { GroveStanding, MemberRow, RolloutSentence } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { Revert, Undo } from '../app/strip.tsx';
-import { leaderVerdict, standTones } from '../data/verdict.ts';
+import { categoryTones, leaderVerdict } from '../data/verdict.ts';
 import { Advice } from '../grove/advice.tsx';
-import { Counts, StandBar } from '../parts/counts.tsx';
+import { CategoryBar, Counts } from '../parts/counts.tsx';
 import { capitalised } from '../parts/sentence.tsx';
 import { Failure } from './failure.tsx';
 
@@ -30,7 +30,7 @@ export function Standing({ standing }: { readonly standing: GroveStanding }) {
       )}
       {is_complete && (
         <>
-          <StandBar counts={counts} />
+          <CategoryBar counts={counts} />
           <p>
             <Counts counts={counts} />
           </p>
@@ -68,7 +68,7 @@ function Line({ line: { text, next, actions = [], mood }, member }: LineProps) {
   const isAdvised = actions.every(({ on }) => on === 'here');
   const causeSeq = member?.stand === 'undid' || member?.stand === 'failing' ? member.cause_seq : null;
   return (
-    <li class={member === undefined ? moodTones[mood] : standTones[member.stand]}>
+    <li class={member === undefined ? moodTones[mood] : categoryTones[member.stand]}>
       <p>
         {member !== undefined && (
           <a

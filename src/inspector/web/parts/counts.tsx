@@ -1,20 +1,20 @@
 /** How many members are in each state: in words that lead to those members, and as a bar. */
 import { Fragment } from 'preact';
-import type { StandCounts } from '../../contract.ts';
+import type { CategoryCounts } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
-import { countsInOrder, countWords, standTones } from '../data/verdict.ts';
+import { categoryTones, countsInOrder, countWords } from '../data/verdict.ts';
 
-export function Counts({ counts }: { readonly counts: StandCounts }) {
+export function Counts({ counts }: { readonly counts: CategoryCounts }) {
   return (
     <>
-      {countsInOrder(counts).map(([stand, count], place) => (
-        <Fragment key={stand}>
+      {countsInOrder(counts).map(([category, count], place) => (
+        <Fragment key={category}>
           {place > 0 && ', '}
           <a
-            class={`count-link ${standTones[stand]}`}
-            href={addressOf('members', { options: { state: stand } })}
+            class={`count-link ${categoryTones[category]}`}
+            href={addressOf('members', { options: { state: category } })}
           >
-            {countWords(stand, count)}
+            {countWords(category, count)}
           </a>
         </Fragment>
       ))}
@@ -26,7 +26,7 @@ export function Counts({ counts }: { readonly counts: StandCounts }) {
 const shareMin = 0.015;
 
 /** Decoration: the same counts stand beside it in words. */
-export function StandBar({ counts }: { readonly counts: StandCounts }) {
+export function CategoryBar({ counts }: { readonly counts: CategoryCounts }) {
   const ordered = countsInOrder(counts);
   const all = ordered.reduce((sum, [, count]) => sum + count, 0);
   const widths = ordered.map(([, count]) => Math.max(count / all, shareMin));
@@ -38,10 +38,10 @@ export function StandBar({ counts }: { readonly counts: StandCounts }) {
       preserveAspectRatio="none"
       aria-hidden="true"
     >
-      {ordered.map(([stand], place) => (
+      {ordered.map(([category], place) => (
         <path
-          key={stand}
-          class={standTones[stand]}
+          key={category}
+          class={categoryTones[category]}
           d={`M${startOf(place)} 0h${widths[place]}v1H${startOf(place)}z`}
         />
       ))}
