@@ -40,7 +40,7 @@ function boardOf(system: System): Notices {
   const empty: Notices = {
     supervisor: {
       ownFingerprint: '',
-      standing: null,
+      membership: null,
       revoked: false,
       degraded: null,
       book: [],

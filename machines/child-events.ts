@@ -1,6 +1,12 @@
 /** What the supervisor knows of the children that other layers add, and the events between the two. */
 import type { EventObject } from 'xstate';
-import type { PayloadApplied, PayloadPublished, PublishRefused, RequestSettled, Standing } from './events.ts';
+import type {
+  Membership,
+  PayloadApplied,
+  PayloadPublished,
+  PublishRefused,
+  RequestSettled,
+} from './events.ts';
 import type { AnyOperatorEvent } from './grove-events.ts';
 
 export interface ChildTerms {
@@ -15,7 +21,7 @@ export interface ChildTerms {
 /** What a child's input is made from. */
 export interface ChildStart {
   readonly ownFingerprint: string;
-  readonly standing: Standing | null;
+  readonly membership: Membership | null;
 }
 
 // Daemon → supervisor.
@@ -40,7 +46,7 @@ export type ChildRequest = {
 /** The leader has another version. The children hear of it before any other actor. */
 type VersionTaken = {
   readonly type: 'version.taken';
-  readonly before: Standing | null;
+  readonly before: Membership | null;
   readonly taken: PayloadApplied | PayloadPublished;
 };
 /** A version has changed these values of the node, or asks it for a retry. The children hear of it after all other actors. */

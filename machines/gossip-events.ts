@@ -2,19 +2,19 @@
 import type { TreeEvent } from '../src/protocol/gossip/broadcast-tree.ts';
 import type {
   RelayEvent,
-  RelayStanding,
+  RelayMembership,
   RelayState,
   RelayTimer,
 } from '../src/protocol/reports/report-relay.ts';
 import type { ReportsMessage } from '../src/protocol/types.ts';
-import type { Standing } from './events.ts';
+import type { Membership } from './events.ts';
 import type { LinkEnded } from './peer/peer-events.ts';
 
 export interface TreeInput {
   readonly ownFingerprint: string;
   readonly boot: string;
   readonly announceFirstBytes?: number | undefined;
-  readonly standing: Standing | null;
+  readonly membership: Membership | null;
   /** The process before this one crashed. */
   readonly wasInterrupted?: boolean | undefined;
 }
@@ -37,7 +37,7 @@ export type SupervisorToTree = Exclude<
 export interface ReportsInput {
   readonly ownFingerprint: string;
   /** Null outside a grove. */
-  readonly standing: RelayStanding | null;
+  readonly membership: RelayMembership | null;
   readonly known: RelayState['known'];
 }
 

@@ -5,7 +5,7 @@ import type { SupervisorContext } from './supervisor/supervisor-context.ts';
 /** By the supervisor. `book` is the address book as it was last saved. */
 export type LifeNotice = Pick<
   SupervisorContext,
-  'standing' | 'revoked' | 'degraded' | 'book' | 'rejoinRoute' | 'revocationVoices'
+  'membership' | 'revoked' | 'degraded' | 'book' | 'rejoinRoute' | 'revocationVoices'
 > & {
   readonly ownFingerprint: string;
 };

@@ -9,10 +9,10 @@ import type { Reporter } from './reporter.ts';
 // g[impl healing.dismissed]
 /** The ids for the field `dismissed` of this node's report. */
 export function unreportedDismissals(
-  { standing, fingerprint, known }: RelayState,
+  { membership, fingerprint, known }: RelayState,
   reporter: Reporter,
 ): readonly string[] {
-  if (standing?.leaderFingerprint !== fingerprint) return [];
+  if (membership?.leaderFingerprint !== fingerprint) return [];
   return Object.entries(reporter.dismissedLosses()).flatMap(([member, id]) => {
     const healing = healingOf(known.get(member)?.report ?? {});
     return healing?.id === id && !healing.isDismissed ? [id] : [];
@@ -21,11 +21,11 @@ export function unreportedDismissals(
 
 /** The returned function says whether the note has changed. After a failed write, the leader's next report tries again. */
 export function noteDismissal({ ports: { store }, log }: Needs<'log', 'store'>) {
-  return ({ standing, known }: RelayState): boolean =>
+  return ({ membership, known }: RelayState): boolean =>
     whenStoreFails(
       () => {
         const healing = store.note(healingNote);
-        const ids = dismissedIn(known.get(standing?.leaderFingerprint ?? '')?.report ?? {});
+        const ids = dismissedIn(known.get(membership?.leaderFingerprint ?? '')?.report ?? {});
         if (!healing || healing.isDismissed || !ids.includes(healing.id)) return false;
         store.keepNotes(healingNote.of({ ...healing, isDismissed: true }));
         return true;

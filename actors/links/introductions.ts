@@ -61,8 +61,8 @@ export function capacityOfRoster(
   roster: RosterMessage,
 ): number | undefined {
   const { signer } = needs.ports;
-  const { standing } = noticesOf(system).supervisor;
-  const current = standing && needs.cache.get(standing.version);
+  const { membership } = noticesOf(system).supervisor;
+  const current = membership && needs.cache.get(membership.version);
   return current === null ? undefined : provenCapacity(roster, fingerprint, current.payload, signer.verify);
 }
 

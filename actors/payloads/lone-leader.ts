@@ -29,8 +29,8 @@ export function aloneAfter(
   notices: Readonly<Notices>,
   seq: number,
 ): 'restore' | 'copy' | null {
-  const { standing } = notices.supervisor;
-  if (standing?.role !== 'leader' || standing.members.length === 1) return null;
+  const { membership } = notices.supervisor;
+  if (membership?.role !== 'leader' || membership.members.length === 1) return null;
   if (greetedMembers(notices).length > 0) return null;
   const rollCall = store.note(rollCallNote);
   const copiedSeq = store.note(copiedSeqNote);
@@ -69,9 +69,9 @@ export function isFollowed(notices: Readonly<Notices>): boolean {
   return greetedMembers(notices).some(({ ahead }) => !isAhead(notices.supervisor, ahead));
 }
 
-function greetedMembers({ supervisor: { standing }, links: { links } }: Readonly<Notices>) {
+function greetedMembers({ supervisor: { membership }, links: { links } }: Readonly<Notices>) {
   return Object.values(links).filter(
-    ({ fingerprint, greetedAt }) => greetedAt !== null && isListed(standing?.members ?? [], fingerprint),
+    ({ fingerprint, greetedAt }) => greetedAt !== null && isListed(membership?.members ?? [], fingerprint),
   );
 }
 

@@ -6,7 +6,7 @@ import { declareNote, rejoinRouteNote } from '../../src/ports/index.ts';
 import { storedReports } from '../gossip/signed-reports.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
-import { standingOf } from './commit.ts';
+import { membershipOf } from './commit.ts';
 import { lastListing } from './last-listing.ts';
 import { restoreOwnRows } from './own-values.ts';
 
@@ -21,16 +21,16 @@ export function storedGrove(needs: StoredNeeds): Omit<StoreReopened, 'type'> {
   const { store, signer } = ports;
   const stored = store.membership();
   const cached = stored === null ? null : cache.put(stored.signed, work.digestPayload(stored.signed.payload));
-  const standing = cached === null ? null : standingOf(cached, signer.fingerprint);
+  const membership = cached === null ? null : membershipOf(cached, signer.fingerprint);
   const isRevoked = stored !== null && stored.revokedAtSeq !== null;
   const listing =
-    isRevoked && standing?.succession !== undefined ? lastListing(store, signer.fingerprint) : null;
+    isRevoked && membership?.succession !== undefined ? lastListing(store, signer.fingerprint) : null;
   const { unwritable, healed } = store.care.condition();
   return {
     rejoinRoute: store.note(rejoinRouteNote),
     unwritable,
     healed,
-    standing,
+    membership,
     revoked: isRevoked,
     companions: listing?.payload.members.map(({ fp }) => fp) ?? [],
     revocationVoices: store.note(revocationVoicesNote),
@@ -50,9 +50,9 @@ export function reopenStoreActor(needs: StoredNeeds) {
   return callbackActor<EventObject, Record<never, never>>(({ sendBack }) => {
     ports.store.care.reopen();
     const grove = storedGrove(needs);
-    const current = grove.standing && needs.cache.get(grove.standing.version);
+    const current = grove.membership && needs.cache.get(grove.membership.version);
     if (current !== null) restoreOwnRows(ports, current.payload);
-    reporter.beginWith(grove.standing);
+    reporter.beginWith(grove.membership);
     sendBack({ type: 'store.reopened', ...grove } satisfies StoreReopened);
   });
 }

@@ -4,7 +4,7 @@
  */
 
 import type { AnyActorRef } from 'xstate';
-import type { Standing } from '../../machines/events.ts';
+import type { Membership } from '../../machines/events.ts';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { ToReplaced } from '../../machines/replaced-events.ts';
 import type { LinkRecord } from '../../machines/supervisor/supervisor-context.ts';
@@ -107,34 +107,34 @@ class ClaimRelay {
       this.#sender = event.peer_fp;
       return;
     }
-    const { standing, revoked } = noticesOf(this.#self.system).supervisor;
+    const { membership, revoked } = noticesOf(this.#self.system).supervisor;
     // A removed node keeps its rows of replaced payloads, and sends their claims when it is a member again.
-    if (standing === null || revoked || event.type === 'grove.left') {
+    if (membership === null || revoked || event.type === 'grove.left') {
       this.#claims.clear();
       this.#published = null;
       return;
     }
-    if (standing.leaderFingerprint !== this.#leader) this.#claims.clear();
-    this.#leader = standing.leaderFingerprint;
-    if (event.type === 'replaced.heard') this.#hear(standing, event.linkId, event.message);
-    else if (event.type === 'grove.peer-connected') this.#welcome(standing, event.fp);
-    else this.#readRows(standing);
-    if (event.type === 'claims.due') this.#speak(standing);
+    if (membership.leaderFingerprint !== this.#leader) this.#claims.clear();
+    this.#leader = membership.leaderFingerprint;
+    if (event.type === 'replaced.heard') this.#hear(membership, event.linkId, event.message);
+    else if (event.type === 'grove.peer-connected') this.#welcome(membership, event.fp);
+    else this.#readRows(membership);
+    if (event.type === 'claims.due') this.#speak(membership);
     if (event.type !== 'grove.payload-applied') return;
-    const { seq, hash } = standing.version;
+    const { seq, hash } = membership.version;
     this.#published = event.actor === undefined ? null : { fromSeq: this.#published?.fromSeq ?? seq, hash };
   }
 
   /** A member makes a claim for each stored replaced payload. The leader judges these payloads, and sends changed verdicts to its peers. */
-  #readRows(standing: Standing): void {
+  #readRows(membership: Membership): void {
     const { store } = this.#needs.ports;
     const rows = store.replacedPayloads();
-    if (standing.role === 'leader') {
-      // The applier has just stored a successor's payload, and the standing follows in a moment. Compared with itself, the
+    if (membership.role === 'leader') {
+      // The applier has just stored a successor's payload, and the membership follows in a moment. Compared with itself, the
       // replaced payload would have lost nothing, and its row would be closed.
-      if (rows.some((row) => row.hash === standing.version.hash && isToTell(row))) return;
-      if (rows.length > 0) reviewRows(this.#needs, this.#payload(standing), this.#published);
-      for (const claim of this.#claims.values()) this.#followRow(standing, claim);
+      if (rows.some((row) => row.hash === membership.version.hash && isToTell(row))) return;
+      if (rows.length > 0) reviewRows(this.#needs, this.#payload(membership), this.#published);
+      for (const claim of this.#claims.values()) this.#followRow(membership, claim);
       return;
     }
     const own = new Map(rows.filter(isToTell).map((row) => [keyOf(claimOf(row)), claimOf(row)]));
@@ -152,17 +152,17 @@ class ClaimRelay {
   }
 
   // g[impl undone.told]
-  #speak(standing: Standing): void {
+  #speak(membership: Membership): void {
     const nowMs = this.#nowMs;
     for (const claim of this.#claims.values()) {
       if (claim.dueMs === null) continue;
       if (claim.dueMs <= nowMs && claim.sender?.isAsked === false) {
         claim.sender.isAsked = true;
         claim.dueMs = nowMs + askWaitMs;
-        this.#send(standing, [claim.sender.fingerprint], wordOf(claim, 'asked'));
+        this.#send(membership, [claim.sender.fingerprint], wordOf(claim, 'asked'));
       } else if (claim.dueMs <= nowMs) {
         this.#beginRound(claim);
-        this.#tell(standing, claim);
+        this.#tell(membership, claim);
         claim.retryMs = backOffMs(claim.retryMs, 1, retryMsMax);
       }
       this.#wakeIn(claim.dueMs - nowMs);
@@ -170,21 +170,21 @@ class ClaimRelay {
   }
 
   /** Resends claims on a new link: it may be the route to the leader, and a restored leader has forgotten its verdicts. */
-  #welcome(standing: Standing, fingerprint: string): void {
-    if (standing.role === 'leader') return;
+  #welcome(membership: Membership, fingerprint: string): void {
+    if (membership.role === 'leader') return;
     for (const claim of this.#claims.values()) {
-      const isOpen = claim.verdict === null || fingerprint === standing.leaderFingerprint;
+      const isOpen = claim.verdict === null || fingerprint === membership.leaderFingerprint;
       if (!isOpen || this.#nowMs - claim.roundAtMs > relayedMs || claim.verdict?.step === 'settled') continue;
       claim.wanters = [];
-      this.#send(standing, [fingerprint], wordOf(claim, 'told'));
+      this.#send(membership, [fingerprint], wordOf(claim, 'told'));
     }
   }
 
-  #hear(standing: Standing, linkId: string, message: Message): void {
+  #hear(membership: Membership, linkId: string, message: Message): void {
     const peer = this.#links[linkId]?.fingerprint;
-    if (peer === undefined || !isListed(standing.members, peer)) return;
+    if (peer === undefined || !isListed(membership.members, peer)) return;
     if (message.type === 'set-aside') {
-      this.#hearPayload(standing, message);
+      this.#hearPayload(membership, message);
       return;
     }
     const claim = this.#claims.get(keyOf(message));
@@ -192,7 +192,7 @@ class ClaimRelay {
       // By answering `held`, this node takes over reporting the payload, which it has replaced too or will replace.
       const hasHeld = this.#needs.ports.store.payloadAt(message.seq)?.version.hash === message.hash;
       const isLeftOut = this.#claims.has(keyOf({ ...message, left_out: true }));
-      if (hasHeld && !isLeftOut) this.#send(standing, [peer], wordOf(message, 'held'));
+      if (hasHeld && !isLeftOut) this.#send(membership, [peer], wordOf(message, 'held'));
     } else if (message.step === 'held') {
       if (claim?.sender?.fingerprint !== peer || claim.verdict !== null) return;
       this.#noteRow(claim, 'closed');
@@ -200,30 +200,31 @@ class ClaimRelay {
       Object.assign(claim, { dueMs: null, sender: null });
       if (claim.tellers.length === 0) this.#claims.delete(keyOf(claim));
     } else if ('signature' in message) {
-      if (claim !== undefined) this.#hearVerdict(standing, claim, message, peer);
+      if (claim !== undefined) this.#hearVerdict(membership, claim, message, peer);
     } else {
       const opened = claim ?? (this.#hasRoomFor(peer) ? this.#open(message) : null);
-      if (opened !== null) this.#hearClaim(standing, opened, peer);
+      if (opened !== null) this.#hearClaim(membership, opened, peer);
     }
   }
 
-  #hearClaim(standing: Standing, claim: Claim, peer: string): void {
+  #hearClaim(membership: Membership, claim: Claim, peer: string): void {
     const isNewRound = this.#nowMs - claim.roundAtMs >= roundMs;
     if (isNewRound) this.#beginRound(claim);
     if (!claim.tellers.includes(peer)) claim.tellers.push(peer);
-    if (standing.role === 'leader' && (isNewRound || claim.verdict === null)) {
-      const current = this.#payload(standing);
+    if (membership.role === 'leader' && (isNewRound || claim.verdict === null)) {
+      const current = this.#payload(membership);
       reviewRows(this.#needs, current, null);
-      this.#decide(standing, claim, judgeClaim(this.#needs, current, claim, peer));
+      this.#decide(membership, claim, judgeClaim(this.#needs, current, claim, peer));
     }
     const { verdict, tellers } = claim;
     if (verdict !== null && (verdict.step !== 'wanted' || tellers.length <= wantsPerRoundMax))
-      this.#send(standing, [peer], verdict);
-    if (standing.role !== 'leader' && isNewRound && verdict?.step !== 'settled') this.#tell(standing, claim);
+      this.#send(membership, [peer], verdict);
+    if (membership.role !== 'leader' && isNewRound && verdict?.step !== 'settled')
+      this.#tell(membership, claim);
   }
 
-  #hearVerdict(standing: Standing, claim: Claim, verdict: ReplacedVerdict, peer: string): void {
-    const { leaderKey, groveId, role } = standing;
+  #hearVerdict(membership: Membership, claim: Claim, verdict: ReplacedVerdict, peer: string): void {
+    const { leaderKey, groveId, role } = membership;
     const { store, signer } = this.#needs.ports;
     const isKnown =
       verdict.step === 'wanted' ? claim.wanters.includes(peer) : verdict.step === claim.verdict?.step;
@@ -233,41 +234,41 @@ class ClaimRelay {
       const signed = storedWithHash(store, claim)?.signed;
       claim.wanters.push(peer);
       if (signed !== undefined && signed.leader_key !== null)
-        this.#send(standing, [peer], { type: 'set-aside', ...signed, leader_key: signed.leader_key });
-      else if (claim.wanters.length === 1) this.#send(standing, claim.tellers.slice(0, 1), verdict);
+        this.#send(membership, [peer], { type: 'set-aside', ...signed, leader_key: signed.leader_key });
+      else if (claim.wanters.length === 1) this.#send(membership, claim.tellers.slice(0, 1), verdict);
       return;
     }
     // Keep the row until the claim is settled, so that a later leader also receives the claim.
     if (claim.dueMs !== null) this.#noteRow(claim, verdict.step === 'settled' ? 'closed' : 'left-out');
     claim.verdict = verdict;
-    this.#send(standing, claim.tellers, verdict);
+    this.#send(membership, claim.tellers, verdict);
     if (verdict.step === 'settled') claim.dueMs = null;
   }
 
   // g[impl undone.handed]
-  #hearPayload(standing: Standing, message: SetAsideMessage): void {
+  #hearPayload(membership: Membership, message: SetAsideMessage): void {
     const isWanted = ({ verdict, wanters }: Claim) => verdict?.step === 'wanted' || wanters.length > 0;
     const wanted = [...this.#claims.values()].filter(isWanted);
     if (wanted.length === 0) return;
     const digest = this.#needs.work.digestPayload(message.payload);
     for (const claim of wanted.filter(({ hash }) => hash === digest.hash)) {
-      if (standing.role === 'leader') {
-        takeHanded(this.#needs, this.#payload(standing), message, digest);
-        this.#followRow(standing, claim);
-      } else this.#send(standing, claim.wanters.splice(0), message);
+      if (membership.role === 'leader') {
+        takeHanded(this.#needs, this.#payload(membership), message, digest);
+        this.#followRow(membership, claim);
+      } else this.#send(membership, claim.wanters.splice(0), message);
     }
   }
 
   /** On the leader: sends the verdict on a claim to all peers if the verdict has changed. */
-  #followRow(standing: Standing, claim: Claim): void {
+  #followRow(membership: Membership, claim: Claim): void {
     if (claim.verdict === null || claim.verdict.step === 'settled') return;
     const step = verdictOnRow(this.#needs.ports.store, claim.hash);
     if (step === null || step === claim.verdict.step) return;
-    const peers = this.#peers(standing).map(({ fingerprint }) => fingerprint);
-    this.#send(standing, peers, this.#decide(standing, claim, step));
+    const peers = this.#peers(membership).map(({ fingerprint }) => fingerprint);
+    this.#send(membership, peers, this.#decide(membership, claim, step));
   }
 
-  #decide({ groveId }: Standing, claim: Claim, step: ReplacedVerdict['step']): ReplacedVerdict {
+  #decide({ groveId }: Membership, claim: Claim, step: ReplacedVerdict['step']): ReplacedVerdict {
     if (claim.verdict?.step !== step)
       claim.verdict = signVerdict(groveId, claim, step, this.#needs.ports.signer);
     return claim.verdict;
@@ -306,20 +307,20 @@ class ClaimRelay {
     return ofPeer < claimsPerPeerMax && this.#claims.size < claimsMax;
   }
 
-  #tell(standing: Standing, claim: Claim): void {
-    const { leaderFingerprint } = standing;
-    const peers = this.#peers(standing).map(({ fingerprint }) => fingerprint);
+  #tell(membership: Membership, claim: Claim): void {
+    const { leaderFingerprint } = membership;
+    const peers = this.#peers(membership).map(({ fingerprint }) => fingerprint);
     const others = peers.filter((peer) => !claim.tellers.includes(peer));
     this.#send(
-      standing,
+      membership,
       peers.includes(leaderFingerprint) ? [leaderFingerprint] : others,
       wordOf(claim, 'told'),
     );
   }
 
-  #send(standing: Standing, fingerprints: readonly string[], message: Message): void {
+  #send(membership: Membership, fingerprints: readonly string[], message: Message): void {
     for (const fingerprint of new Set(fingerprints)) {
-      const link = this.#peers(standing).find((peer) => peer.fingerprint === fingerprint);
+      const link = this.#peers(membership).find((peer) => peer.fingerprint === fingerprint);
       if (link === undefined) continue;
       // Skip a link with a backlog, which could overflow. The next round requests the payload again.
       if (message.type === 'set-aside' && this.#needs.links.get(link.linkId)?.waitingBytes !== 0) continue;
@@ -328,14 +329,14 @@ class ClaimRelay {
   }
 
   /** Greeted links with members. */
-  #peers({ members }: Standing): readonly LinkRecord[] {
+  #peers({ members }: Membership): readonly LinkRecord[] {
     return Object.values(this.#links).filter(
       ({ greetedAt, retiring, fingerprint }) =>
         greetedAt !== null && !retiring && isListed(members, fingerprint),
     );
   }
 
-  #payload({ version }: Standing): Payload {
+  #payload({ version }: Membership): Payload {
     const cached = this.#needs.cache.get(version);
     if (cached === null) throw new Error('the payload in force is at hand');
     return cached.payload;

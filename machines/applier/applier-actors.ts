@@ -4,7 +4,7 @@ import type { Offer } from '../../src/protocol/gossip/broadcast-tree.ts';
 import type { TermsPins } from '../../src/protocol/leaders/terms.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
 import type { AbortReason, Retry, VersionId, VersionMessage } from '../../src/protocol/types.ts';
-import type { RefusedHash, Standing } from '../events.ts';
+import type { Membership, RefusedHash } from '../events.ts';
 
 /** A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again. */
 export interface QueuedCandidate {
@@ -57,7 +57,7 @@ export interface StoreInput {
 
 export interface PayloadStored {
   readonly type: 'payload.stored';
-  readonly standing: Standing;
+  readonly membership: Membership;
   readonly membersAdded: readonly string[];
   readonly membersRemoved: readonly string[];
   readonly paramsChanged: readonly string[];
@@ -84,7 +84,7 @@ export type ParkedRead = { readonly type: 'parked.read'; readonly candidates: re
 
 export interface ApplierInput {
   readonly ownFingerprint: string;
-  readonly standing: Standing | null;
+  readonly membership: Membership | null;
   readonly refused: readonly RefusedHash[];
   readonly strictTimestampWindow: boolean;
   /** Default: the protocol's limits. */

@@ -10,7 +10,7 @@ import {
 } from '../../src/protocol/index.ts';
 import type { AbortReason, Refusal } from '../../src/protocol/types.ts';
 import { applierDelays } from '../delays.ts';
-import type { JoinPin, JumpSettled, PayloadRejected, Standing } from '../events.ts';
+import type { JoinPin, JumpSettled, Membership, PayloadRejected } from '../events.ts';
 import type { CandidateOutcome } from '../peer/peer-events.ts';
 
 const nothingPinned: JoinPin = {
@@ -24,13 +24,16 @@ const nothingPinned: JoinPin = {
 /** The grove, leader and version that candidates are judged against: from the stored payload, or from the invite while joining. */
 export function holdingOf(own: {
   ownFingerprint: string;
-  standing: Standing | null;
+  membership: Membership | null;
   pin: JoinPin | null;
 }): Holding {
-  const { standing } = own;
-  if (standing !== null) {
-    const { leaderFingerprint, leaderKey, groveId, version, signature } = standing;
-    const { founder, recoveryKey } = standing.succession ?? { founder: leaderFingerprint, recoveryKey: null };
+  const { membership } = own;
+  if (membership !== null) {
+    const { leaderFingerprint, leaderKey, groveId, version, signature } = membership;
+    const { founder, recoveryKey } = membership.succession ?? {
+      founder: leaderFingerprint,
+      recoveryKey: null,
+    };
     return {
       fingerprint: own.ownFingerprint,
       leaderFingerprint,
@@ -174,7 +177,7 @@ export function jumpRefusal(
 
 /** Judges a candidate before hashing it. */
 export function screen(
-  own: { ownFingerprint: string; standing: Standing | null; pin: JoinPin | null },
+  own: { ownFingerprint: string; membership: Membership | null; pin: JoinPin | null },
   message: Parameters<typeof judgeCandidate>[1],
 ): CandidateVerdict {
   return judgeCandidate(holdingOf(own), message);

@@ -1,6 +1,6 @@
 /** The steps of the applier: pure functions from the context and an event to changes of the context and events for other actors. */
 import { candidateQueueMax, forkEvidenceMax, isLater, parkedPayloadsMax } from '../../src/protocol/index.ts';
-import type { FromApplier, StandingChanged } from '../events.ts';
+import type { FromApplier, MembershipChanged } from '../events.ts';
 import type { Candidate } from '../peer/peer-events.ts';
 import { changing, nothing, type Step, sending } from '../step.ts';
 import type { PayloadStored } from './applier-actors.ts';
@@ -55,25 +55,27 @@ export function answerVerdict(context: ApplierContext): ApplierStep {
   return context.verdict === null ? nothing : sending(...answers(context, verdictOutcome(context.verdict)));
 }
 
-/** After a commit, the new standing replaces the join's pin, and the payload is no longer parked. */
-export function takeStored({ parked }: ApplierContext, { standing }: PayloadStored): ApplierStep {
-  const left = parked.length === 0 ? parked : parked.filter((key) => !key.endsWith(standing.version.hash));
-  return changing({ standing, pin: null, parked: left });
+/** After a commit, the new membership replaces the join's pin, and the payload is no longer parked. */
+export function takeStored({ parked }: ApplierContext, { membership }: PayloadStored): ApplierStep {
+  const left = parked.length === 0 ? parked : parked.filter((key) => !key.endsWith(membership.version.hash));
+  return changing({ membership, pin: null, parked: left });
 }
 
-/** Ignores a delayed event with an older standing than the current one. */
-export function takeStanding(
-  { standing: current }: ApplierContext,
-  { standing }: StandingChanged,
+/** Ignores a delayed event with an older membership than the current one. */
+export function takeMembership(
+  { membership: current }: ApplierContext,
+  { membership }: MembershipChanged,
 ): ApplierStep {
-  return current !== null && isLater(current.version, standing.version) ? nothing : changing({ standing });
+  return current !== null && isLater(current.version, membership.version)
+    ? nothing
+    : changing({ membership });
 }
 
 export function reportFork(context: ApplierContext): ApplierStep {
-  const { verdict, forks, standing } = context;
+  const { verdict, forks, membership } = context;
   if (verdict?.kind !== 'fork' || forks.includes(verdict.version.hash)) return nothing;
   const { fingerprint } = candidateOf(context);
-  const hashes = [standing?.version.hash ?? '', verdict.version.hash];
+  const hashes = [membership?.version.hash ?? '', verdict.version.hash];
   // Remembers both hashes of the fork, because peers with the replaced payload will send it again.
   return {
     changes: { forks: [...forks, ...hashes].slice(-forkEvidenceMax) },
@@ -120,7 +122,7 @@ export function noteRecovered({ degraded }: ApplierContext): ApplierStep {
 
 export function forgetGrove(): ApplierStep {
   return changing({
-    standing: null,
+    membership: null,
     pin: null,
     queue: [],
     parked: [],

@@ -77,10 +77,10 @@ function isCloned({ conflicts }: LinkFacts, fingerprint: string, at: string): bo
 
 /** Drops entries of former members once there are more entries than members, which bounds the size. */
 function ofMembers<Known>(
-  { standing }: LinkFacts,
+  { membership }: LinkFacts,
   byFingerprint: { readonly [fingerprint: string]: Known },
 ): { readonly [fingerprint: string]: Known } {
-  const members = standing?.members ?? [];
+  const members = membership?.members ?? [];
   if (Object.keys(byFingerprint).length <= members.length) return byFingerprint;
   const known = Object.entries(byFingerprint);
   return Object.fromEntries(known.filter(([fingerprint]) => isListed(members, fingerprint)));

@@ -16,7 +16,7 @@ import {
 import type { PeerEntry, VersionId } from '../../src/protocol/types.ts';
 import { peerName } from '../actor-of-node.ts';
 import type { LinkDialled, LinkRetire, MembersSought, PeersChanged } from '../dial/dial-events.ts';
-import type { LinkAccepted, Publish, Standing } from '../events.ts';
+import type { LinkAccepted, Membership, Publish } from '../events.ts';
 import type { SupervisorToTree } from '../gossip-events.ts';
 import type {
   CandidateJudged,
@@ -56,8 +56,8 @@ export function greetPeer(context: LinkFacts, event: LinkAccepted | LinkDialled)
     ...(event.type === 'link.accepted' && event.removal !== undefined ? { removal: event.removal } : {}),
   };
   const { ownFingerprint, boot } = context.input;
-  const { groveId = null, leaderFingerprint = '' } = context.standing ?? context.join?.pin ?? {};
-  const joins = context.standing === null;
+  const { groveId = null, leaderFingerprint = '' } = context.membership ?? context.join?.pin ?? {};
+  const joins = context.membership === null;
   const input = {
     linkId,
     fingerprint,
@@ -121,8 +121,8 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   const { linkId, fingerprint, at } = event;
   const record = context.links[linkId];
   if (record === undefined) return nothing;
-  const { standing } = context;
-  if (standing !== null && !isFellow(context, fingerprint)) return answerFormer(record, standing);
+  const { membership } = context;
+  if (membership !== null && !isFellow(context, fingerprint)) return answerFormer(record, membership);
   const { direction, address } = record;
   const ahead = record.ahead === undefined ? {} : { isAhead: true };
   const effects: LinkEffect[] = [
@@ -130,7 +130,7 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
     { do: 'dialLoop', event: { type: 'link.up', linkId, fingerprint, address, direction, at, ...ahead } },
   ];
   const claimed = claimOf(event);
-  const leads = context.standing?.role === 'leader';
+  const leads = context.membership?.role === 'leader';
   // A node that takes over waits for reports before it leads.
   if (leads || context.publishes)
     effects.push({
@@ -152,7 +152,7 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
 
 // g[impl removal.sent-nothing-else] g[impl removal.still-heard]
 /** Sends a former member the payload that removed it. The link stays open briefly, so that the peer can send a newer payload. */
-function answerFormer({ linkId, removal }: LinkRecord, { version }: Standing): LinkStep {
+function answerFormer({ linkId, removal }: LinkRecord, { version }: Membership): LinkStep {
   const reason = revokedReason(version.seq);
   const proof: LinkEffect[] =
     removal === undefined
@@ -170,15 +170,16 @@ const goOnAboveMs = 10_000;
 // g[impl terms.numbers]
 /** Republishes above the version of a member that followed other terms and so has a higher `seq` than the leader. */
 function goOnAbove(
-  { input, standing }: LinkFacts,
+  { input, membership }: LinkFacts,
   claimed: Pick<VersionId, 'seq' | 'termChain'>,
   at: string,
 ): LinkEffect[] {
   const { seq } = claimed;
-  if (standing === null || seq <= standing.version.seq || seq - standing.version.seq > seqJumpMax) return [];
-  if (isLater({ hash: '', ...claimed }, standing.version)) return [];
+  if (membership === null || seq <= membership.version.seq || seq - membership.version.seq > seqJumpMax)
+    return [];
+  if (isLater({ hash: '', ...claimed }, membership.version)) return [];
   // Rate limit: a member that claims false versions must not make the leader publish at every greeting.
-  const ageMs = (parseTimestamp(at) ?? 0) - (parseTimestamp(standing.createdAt) ?? 0);
+  const ageMs = (parseTimestamp(at) ?? 0) - (parseTimestamp(membership.createdAt) ?? 0);
   if (ageMs < goOnAboveMs) return [];
   const event: Publish = {
     type: 'publish',
@@ -303,9 +304,9 @@ export function endText({ by, code, reason, aborted }: PeerClosed): string {
  * A peer reports that this node was removed. The report of the leader counts alone, otherwise two peers are needed.
  */
 export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep {
-  const { publishes, standing, input } = context;
+  const { publishes, membership, input } = context;
   // A hand-over continues despite reports of removal: its grant either has the best rank, or was withdrawn and loses anyway.
-  const takesHandedOver = publishes && standing?.succession?.next === input.ownFingerprint;
+  const takesHandedOver = publishes && membership?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
   const reporters = context.revocationVoices.filter((reporter) => reporter !== event.fingerprint);
   return changing({ revocationVoices: [...reporters, event.fingerprint].slice(-revocationReportsMin) });
@@ -317,25 +318,25 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
  */
 export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
   if (event.by !== 'peer' || event.code !== closeCodes.revoked) return false;
-  const { standing, links } = context;
+  const { membership, links } = context;
   const removedAt = parseRevokedReason(event.reason);
-  if (removedAt === null) return event.fingerprint === standing?.leaderFingerprint;
-  return removedAt > (standing?.version.seq ?? 0) || isAhead(context, links[event.linkId]?.ahead);
+  if (removedAt === null) return event.fingerprint === membership?.leaderFingerprint;
+  return removedAt > (membership?.version.seq ?? 0) || isAhead(context, links[event.linkId]?.ahead);
 }
 
 /** Forgets the reports of this node's removal that a new payload outdates. */
 export function forgetRemovalReports(
-  { revocationVoices: revocationReporters, standing, join, publishes }: LinkFacts,
+  { revocationVoices: revocationReporters, membership, join, publishes }: LinkFacts,
   { node }: NodeChanged,
 ): LinkStep {
   // A links actor that has just started keeps the reports of removal that were stored with the current payload.
-  const isStarting = standing === null && join === null && !publishes;
-  if (isStarting || revocationReporters.length === 0 || node.revoked || node.standing === standing)
+  const isStarting = membership === null && join === null && !publishes;
+  if (isStarting || revocationReporters.length === 0 || node.revoked || node.membership === membership)
     return nothing;
   return changing({
     revocationVoices: removalReportersAfter(
-      { revocationVoices: revocationReporters, standing },
-      node.standing,
+      { revocationVoices: revocationReporters, membership },
+      node.membership,
     ),
   });
 }

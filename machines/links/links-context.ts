@@ -2,7 +2,7 @@
 import { isLater, isListed, isSameTermChain } from '../../src/protocol/index.ts';
 import type { PeerEntry, RequestActor, VersionId } from '../../src/protocol/types.ts';
 import type { ToDialLoop } from '../dial/dial-events.ts';
-import type { JoinPin, LinkReject, Standing, TrustSet } from '../events.ts';
+import type { JoinPin, LinkReject, Membership, TrustSet } from '../events.ts';
 import type { SupervisorToTree } from '../gossip-events.ts';
 import type { GroveEvent } from '../grove-events.ts';
 import type { PeerInput } from '../peer/peer-context.ts';
@@ -64,7 +64,7 @@ export interface LinkMemory {
 
 /** The node's place in its grove, which the supervisor decides. */
 export interface NodeFacts {
-  readonly standing: Standing | null;
+  readonly membership: Membership | null;
   readonly revoked: boolean;
   /** Of a removed node: the members of the last payload that listed it. Empty while the node is a member. */
   readonly companions: readonly string[];
@@ -103,7 +103,7 @@ export type LinkStep = Step<LinkMemory & Pick<NodeFacts, 'join'>, LinkEffect>;
 
 export function initialLinksContext(input: LinksInput): LinksContext {
   return {
-    standing: null,
+    membership: null,
     revoked: false,
     companions: [],
     join: null,
@@ -124,17 +124,22 @@ export function callersOf(join: JoinInProgress | null): readonly string[] {
 }
 
 export function membersToDial({
-  standing,
+  membership,
   revoked,
   companions: formerMembers,
 }: LinkFacts): readonly string[] {
-  if (standing === null) return [];
-  if (!revoked) return standing.members;
-  return formerMembers.length > 0 ? formerMembers : [standing.leaderFingerprint];
+  if (membership === null) return [];
+  if (!revoked) return membership.members;
+  return formerMembers.length > 0 ? formerMembers : [membership.leaderFingerprint];
 }
 
-export function isAhead({ standing }: Pick<LinkFacts, 'standing'>, claimed: LinkRecord['ahead']): boolean {
-  return standing !== null && claimed !== undefined && isLater({ hash: '', ...claimed }, standing.version);
+export function isAhead(
+  { membership }: Pick<LinkFacts, 'membership'>,
+  claimed: LinkRecord['ahead'],
+): boolean {
+  return (
+    membership !== null && claimed !== undefined && isLater({ hash: '', ...claimed }, membership.version)
+  );
 }
 
 /** A peer greeted with a payload that this node does not have yet. */
@@ -153,13 +158,13 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
  * the node anew. A leader's own next version proves nothing, and drops only the reports of members that it removes.
  */
 export function removalReportersAfter(
-  { revocationVoices: revocationReporters, standing }: Pick<LinkFacts, 'revocationVoices' | 'standing'>,
-  next: Standing | null,
+  { revocationVoices: revocationReporters, membership }: Pick<LinkFacts, 'revocationVoices' | 'membership'>,
+  next: Membership | null,
 ): readonly string[] {
   const goesOnLeading =
-    standing?.role === 'leader' &&
+    membership?.role === 'leader' &&
     next?.role === 'leader' &&
-    standing.groveId === next.groveId &&
-    isSameTermChain(standing.version, next.version);
+    membership.groveId === next.groveId &&
+    isSameTermChain(membership.version, next.version);
   return goesOnLeading ? revocationReporters.filter((reporter) => isListed(next.members, reporter)) : [];
 }

@@ -69,8 +69,8 @@ function linksUp({ links }: LinkFacts): LinkEffect[] {
 }
 
 /** Members whose greeting a new publisher need not wait for, and the newer payloads that they claimed. */
-function heardSoFar({ links, standing }: LinkFacts): LinkEffect[] {
-  const seq = standing?.version.seq ?? 0;
+function heardSoFar({ links, membership }: LinkFacts): LinkEffect[] {
+  const seq = membership?.version.seq ?? 0;
   const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
   return greeted.map((link) => ({
     do: 'publisher',

@@ -1,29 +1,29 @@
 /** Which nodes may open a link in each state of the links actor, and which open links close when the state changes. */
 
 import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
-import type { Standing, TrustSet } from '../events.ts';
+import type { Membership, TrustSet } from '../events.ts';
 import { nothing, sending } from '../step.ts';
 import { callersOf, type LinkEffect, type LinkFacts, type LinkStep, toLinks } from './links-context.ts';
 import type { NodeChanged } from './links-events.ts';
 
 /** A member's trust gate. If the leader can change, it admits former members too: a thief of the leader's key may have removed them. */
-function trustOf({ members, version, succession }: Standing): TrustSet {
+function trustOf({ members, version, succession }: Membership): TrustSet {
   const trust = { type: 'trust.set' as const, members, seq: version.seq };
   return succession === undefined ? trust : { ...trust, admitsFormer: true };
 }
 
 /** A member accepts the members of the payload in force. */
-function beginMembership({ standing }: LinkFacts): LinkStep {
-  if (standing === null) return nothing;
-  return sending({ do: 'endpoint', event: trustOf(standing) });
+function beginMembership({ membership }: LinkFacts): LinkStep {
+  if (membership === null) return nothing;
+  return sending({ do: 'endpoint', event: trustOf(membership) });
 }
 
 // g[impl membership.trust] g[impl gossip.revocation]
 /** Removed members get the notice of their removal first, and then the gate closes for them. */
 export function followMembers(context: LinkFacts, { membersRemoved = [] }: NodeChanged): LinkStep {
-  const { links, standing } = context;
-  if (standing === null) return nothing;
-  const event = { type: 'peer.revoke' as const, version: standing.version };
+  const { links, membership } = context;
+  if (membership === null) return nothing;
+  const event = { type: 'peer.revoke' as const, version: membership.version };
   const revoked = Object.values(links)
     .filter(({ fingerprint }) => membersRemoved.includes(fingerprint))
     .map(({ linkId }): LinkEffect => ({ do: 'peer', linkId, event }));
@@ -64,9 +64,9 @@ export function trustNobody(context: LinkFacts): LinkStep {
 
 // g[impl membership.return]
 /** A revoked node accepts links of the leader only, which dials it when it is invited again. */
-export function trustLeader({ standing }: LinkFacts): LinkStep {
-  if (standing === null) return nothing;
-  const { leaderFingerprint, version } = standing;
+export function trustLeader({ membership }: LinkFacts): LinkStep {
+  if (membership === null) return nothing;
+  const { leaderFingerprint, version } = membership;
   const event = {
     type: 'trust.set' as const,
     ...{ members: [leaderFingerprint], seq: version.seq },
@@ -80,9 +80,9 @@ export function trustLeader({ standing }: LinkFacts): LinkStep {
  * A removed node accepts links of its former fellow members and dials them every ten minutes, because one of them
  * may have a newer payload. So may a member that a thief removed before this node.
  */
-export function trustFormerMembers({ companions: formerMembers, standing }: LinkFacts): LinkStep {
+export function trustFormerMembers({ companions: formerMembers, membership }: LinkFacts): LinkStep {
   if (formerMembers.length === 0) return nothing;
-  const seq = standing?.version.seq ?? 0;
+  const seq = membership?.version.seq ?? 0;
   const event = { type: 'trust.set' as const, members: formerMembers, seq, admitsFormer: true };
   return sending({ do: 'endpoint', event });
 }
@@ -99,8 +99,8 @@ export function receiveNobody(context: LinkFacts): LinkStep {
 
 export const farewell = { code: closeCodes.shuttingDown, reason: 'this node stops' };
 
-function nobodyTrusted({ standing }: LinkFacts): TrustSet {
-  return { type: 'trust.set', members: [], seq: standing?.version.seq ?? 0 };
+function nobodyTrusted({ membership }: LinkFacts): TrustSet {
+  return { type: 'trust.set', members: [], seq: membership?.version.seq ?? 0 };
 }
 
 /** Closes every link of a stopping node. */

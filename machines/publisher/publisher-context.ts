@@ -1,11 +1,11 @@
 /** The publisher's context, which is plain JSON, and the functions that read it. */
 import { accepts, isLater, isListed, publishHearingsMin } from '../../src/protocol/index.ts';
 import type { VersionId } from '../../src/protocol/types.ts';
-import type { RequestWithdraw, Standing } from '../events.ts';
+import type { Membership, RequestWithdraw } from '../events.ts';
 import type { PublishRequest } from './publisher-events.ts';
 
 export interface PublisherInput {
-  readonly standing: Standing | null;
+  readonly membership: Membership | null;
   readonly ownFingerprint: string;
 }
 
@@ -30,8 +30,8 @@ export interface PublisherContext {
 export function initialPublisherContext(input: PublisherInput): PublisherContext {
   return {
     ownFingerprint: input.ownFingerprint,
-    current: input.standing?.version ?? null,
-    members: input.standing?.members ?? [input.ownFingerprint],
+    current: input.membership?.version ?? null,
+    members: input.membership?.members ?? [input.ownFingerprint],
     settled: false,
     heard: [],
     recovering: [],

@@ -23,7 +23,7 @@ export const publisherMachine = publisherSetup.createMachine({
     publish: [{ guard: 'isFull', actions: 'refuseFull' }, { actions: 'enqueue' }],
     found: [{ guard: 'isFull', actions: 'refuseFull' }, { actions: 'enqueueFounding' }],
     'request.withdraw': { guard: 'isWaiting', actions: 'withdraw' },
-    'standing.changed': { actions: 'takeStanding' },
+    'membership.changed': { actions: 'takeMembership' },
     'member.heard': { actions: 'hear' },
   },
   states: {
@@ -51,7 +51,7 @@ export const publisherMachine = publisherSetup.createMachine({
         params: ({ context }) => ({ request: requestOf(context), current: context.current }),
       },
       on: {
-        'publish.stored': { target: 'ready', actions: ['takeStanding', 'reportPublished'] },
+        'publish.stored': { target: 'ready', actions: ['takeMembership', 'reportPublished'] },
         'draft.unchanged': { target: 'ready', actions: 'reportUnchanged' },
         'draft.paused': { target: 'yielding', actions: 'requeue' },
         'draft.refused': [

@@ -57,7 +57,7 @@ export const publisherSetup = base.extend({
     markOverdue: take(({ queue }) =>
       changing({ queue: queue.map((request) => ({ ...request, isOverdue: true })) }),
     ),
-    takeStanding: on(['standing.changed', 'publish.stored'], steps.takeStanding),
+    takeMembership: on(['membership.changed', 'publish.stored'], steps.takeMembership),
     reportPublished: on('publish.stored', steps.reportPublished),
     reportRefused: on('draft.refused', steps.reportRefused),
     reportUnchanged: take(steps.reportUnchanged),

@@ -57,9 +57,9 @@ export function hear(context: PublisherContext, event: MemberHeard): PublisherSt
 
 // g[impl leader.one-at-a-time]
 /** Ignores late reports about older payloads of our own, because the next draft would use their number again. */
-export function takeStanding(
+export function takeMembership(
   { current }: PublisherContext,
-  { standing: { version, members } }: Pick<PublishStored, 'standing'>,
+  { membership: { version, members } }: Pick<PublishStored, 'membership'>,
 ): PublisherStep {
   return current !== null && isLater(current, version) ? nothing : changing({ current: version, members });
 }
@@ -80,13 +80,13 @@ export function reportUnchanged(context: PublisherContext): PublisherStep {
 /** The event that tells the supervisor of a published change. */
 export function publishedOf(
   { requestId, actor, change }: Requester & Partial<Pick<PublishRequest, 'change'>>,
-  { standing, patch, membersAdded, membersRemoved, paramsChanged, retries, setAside }: PublishStored,
+  { membership, patch, membersAdded, membersRemoved, paramsChanged, retries, setAside }: PublishStored,
 ): PayloadPublished {
   return {
     type: 'payload.published',
     requestId,
     actor,
-    standing,
+    membership,
     patch,
     membersAdded,
     membersRemoved,

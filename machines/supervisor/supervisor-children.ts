@@ -48,7 +48,7 @@ export function besideServices({ awaitsCatchUp }: SupervisorContext): Choice {
 export function setChildren(context: SupervisorContext, { children: given }: ChildrenSet): SupervisorStep {
   const kept = Object.entries({ ...context.children, ...given });
   const children = Object.fromEntries(kept.flatMap(([name, child]) => (child ? [[name, child]] : [])));
-  const leads = context.publishes && context.standing?.role === 'leader';
+  const leads = context.publishes && context.membership?.role === 'leader';
   const isDue: Choice = (child, name) =>
     name in given &&
     context.failure === null &&

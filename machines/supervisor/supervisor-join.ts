@@ -34,10 +34,10 @@ export function joinInput({ join }: SupervisorContext): JoinInput {
 }
 
 // g[impl membership.join]
-export function settleJoined(context: SupervisorContext, { standing }: PayloadApplied): SupervisorStep {
+export function settleJoined(context: SupervisorContext, { membership }: PayloadApplied): SupervisorStep {
   const { join } = context;
   if (join === null) return nothing;
-  const { groveId, version, leaderFingerprint } = standing;
+  const { groveId, version, leaderFingerprint } = membership;
   const value: MembershipSummary = { grove_id: groveId, seq: version.seq, leader_fp: leaderFingerprint };
   const connected = Object.values(context.links)
     .filter(({ linkId, greetedAt }) => linkId === join.linkId && greetedAt !== null)
@@ -53,7 +53,7 @@ export function settleJoined(context: SupervisorContext, { standing }: PayloadAp
   const rows = configuredRows(join.targets);
   const known: SupervisorEffect = {
     do: 'dialLoop',
-    event: { ...membershipOf(standing), rows },
+    event: { ...membershipOf(membership), rows },
   };
   const joined = { type: 'grove.joined' as const, ...value, actor: join.actor };
   return {
@@ -87,7 +87,7 @@ function giveUpJoin(context: SupervisorContext, reason: Refusal): SupervisorStep
     changes: { join: null, degraded: null },
     effects: [
       { do: 'tell-links' },
-      { do: 'applier', event: { type: 'standing.lost' } },
+      { do: 'applier', event: { type: 'membership.lost' } },
       { do: 'tree', event: { type: 'grove.left' } },
       settle(join.requestId, { ok: false, reason }),
     ],
@@ -96,11 +96,11 @@ function giveUpJoin(context: SupervisorContext, reason: Refusal): SupervisorStep
 
 // g[impl membership.join-again]
 /** Whether the invite is for the node's own grove. Then the node only learns new addresses from it. */
-export function isOwnGrove({ standing }: SupervisorContext, { pin }: JoinRequest): boolean {
-  if (standing === null) return false;
+export function isOwnGrove({ membership }: SupervisorContext, { pin }: JoinRequest): boolean {
+  if (membership === null) return false;
   // The leader may have changed after the invite was made, so the grove's id decides.
-  if (pin.groveId !== null) return pin.groveId === standing.groveId;
-  return pin.leaderFingerprint === standing.leaderFingerprint;
+  if (pin.groveId !== null) return pin.groveId === membership.groveId;
+  return pin.leaderFingerprint === membership.leaderFingerprint;
 }
 
 // g[impl dial.told]
@@ -109,9 +109,9 @@ export function learnAddresses(
   context: SupervisorContext,
   event: JoinRequest | AddressesLearn,
 ): SupervisorStep {
-  const { standing, input } = context;
-  if (standing === null) return nothing;
-  const { groveId, leaderFingerprint, members, version, role } = standing;
+  const { membership, input } = context;
+  if (membership === null) return nothing;
+  const { groveId, leaderFingerprint, members, version, role } = membership;
   // A follower may have missed the version that lists a new hub.
   const rows = configuredRows(event.targets).filter(
     ({ fingerprint }) =>

@@ -2,7 +2,7 @@
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import { isListed, revocationReportsMin } from '../../src/protocol/index.ts';
 import type { BookSave, MembersChanged } from '../dial/dial-events.ts';
-import type { Standing, WorldChanged } from '../events.ts';
+import type { Membership, WorldChanged } from '../events.ts';
 import { membersToDial } from '../links/links-context.ts';
 import type { LinksChanged } from '../links/links-events.ts';
 import { sending } from '../step.ts';
@@ -20,7 +20,7 @@ export function noteLinks(context: SupervisorContext, event: LinksChanged): Supe
   const { revocationVoices: reporters } = changes;
   // g[impl removal.no-take-over]
   const saving: SupervisorEffect[] =
-    reporters === undefined || context.standing === null
+    reporters === undefined || context.membership === null
       ? []
       : [{ do: 'bookkeeper', event: { type: 'voices.save', voices: reporters } }];
   return {
@@ -29,8 +29,11 @@ export function noteLinks(context: SupervisorContext, event: LinksChanged): Supe
   };
 }
 
-export function isSuspected({ revocationVoices: revocationReporters, standing }: SupervisorContext): boolean {
-  const leader = standing?.leaderFingerprint ?? '';
+export function isSuspected({
+  revocationVoices: revocationReporters,
+  membership,
+}: SupervisorContext): boolean {
+  const leader = membership?.leaderFingerprint ?? '';
   return revocationReporters.length >= revocationReportsMin || revocationReporters.includes(leader);
 }
 
@@ -80,7 +83,7 @@ export function dialLeader(context: SupervisorContext): SupervisorStep {
 }
 
 /** Tells the dial loop which members it may dial, and whether this node leads and so needs more links. */
-export function membershipOf({ members, role }: Standing): MembersChanged {
+export function membershipOf({ members, role }: Membership): MembersChanged {
   const event = { type: 'members.changed' as const, members };
   return role === 'leader' ? { ...event, leads: true } : event;
 }
@@ -89,21 +92,21 @@ export function membershipOf({ members, role }: Standing): MembersChanged {
  * Makes the applier drop its waiting payloads. The node keeps the stored payload, because only a newer payload can end
  * the revocation.
  */
-export function restApplier({ standing }: SupervisorContext): SupervisorStep {
-  const lost: SupervisorEffect = { do: 'applier', event: { type: 'standing.lost' } };
-  if (standing === null) return sending(lost);
-  return sending(lost, { do: 'applier', event: { type: 'standing.changed', standing } });
+export function restApplier({ membership }: SupervisorContext): SupervisorStep {
+  const lost: SupervisorEffect = { do: 'applier', event: { type: 'membership.lost' } };
+  if (membership === null) return sending(lost);
+  return sending(lost, { do: 'applier', event: { type: 'membership.changed', membership } });
 }
 
 /** Sends address-book rows to the bookkeeper, and keeps each member's latest row for a restarted dial loop. */
 export function saveBook(
-  { book, standing, companions: formerMembers }: SupervisorContext,
+  { book, membership, companions: formerMembers }: SupervisorContext,
   event: BookSave,
 ): SupervisorStep {
   const saved = new Set(event.rows.map(({ fingerprint }) => fingerprint));
   const others = book.filter(({ fingerprint }) => !saved.has(fingerprint));
   return {
-    changes: { book: boundedBook([...others, ...event.rows], standing, formerMembers) },
+    changes: { book: boundedBook([...others, ...event.rows], membership, formerMembers) },
     effects: [{ do: 'bookkeeper', event }],
   };
 }
@@ -113,10 +116,10 @@ const formerRowsMax = 64;
 /** The rows of current members, and those of the former members that were met last: they may be invited again. */
 export function boundedBook(
   rows: readonly SavedRow[],
-  standing: Standing | null,
+  membership: Membership | null,
   formerMembers: readonly string[] = [],
 ): readonly SavedRow[] {
-  const members = formerMembers.length > 0 ? formerMembers : (standing?.members ?? []);
+  const members = formerMembers.length > 0 ? formerMembers : (membership?.members ?? []);
   const isMember = ({ fingerprint }: SavedRow) => isListed(members, fingerprint);
   const former = rows.filter((row) => !isMember(row) && row.lastConnectedAt !== null);
   if (former.length <= formerRowsMax) return rows.filter((row) => isMember(row) || former.includes(row));

@@ -48,17 +48,17 @@ function received(peer_fp: string, seq: number): SupervisorEffect {
 
 /** Takes a stored payload from a peer into the context, and updates the tree, the links actor, the dial loop and the publisher. */
 export function takeApplied(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
-  const { standing, revokesUs } = event;
+  const { membership, revokesUs } = event;
   // g[impl terms.removed]
-  const formerMembers = revokesUs && standing.succession !== undefined ? formerMembersOf(context) : [];
+  const formerMembers = revokesUs && membership.succession !== undefined ? formerMembersOf(context) : [];
   const book = formerMembers.length > 0 ? {} : bookAfter(context, event);
-  const taken = { standing, revoked: revokesUs, companions: formerMembers, ...book };
+  const taken = { membership, revoked: revokesUs, companions: formerMembers, ...book };
   const reports = reportTaken(context, event);
   if (revokesUs) {
-    const { lineBytes } = standing;
+    const { lineBytes } = membership;
     const stored: SupervisorEffect = {
       do: 'tree',
-      event: { type: 'payload.stored', claim: standing, lineBytes },
+      event: { type: 'payload.stored', claim: membership, lineBytes },
     };
     return {
       changes: taken,
@@ -66,46 +66,49 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
     };
   }
   // A leader that took its payload back from a member publishes on top of it.
-  const toPublisher: SupervisorEffect = { do: 'publisher', event: { type: 'standing.changed', standing } };
+  const toPublisher: SupervisorEffect = {
+    do: 'publisher',
+    event: { type: 'membership.changed', membership },
+  };
   // The links actor drops outdated reports of removal too, but the supervisor needs the result now to choose its next state.
   return {
-    changes: { revocationVoices: removalReportersAfter(context, standing), ...taken },
+    changes: { revocationVoices: removalReportersAfter(context, membership), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
   };
 }
 
 /** The events for operators about a payload that came from a peer. */
 function reportTaken(context: SupervisorContext, event: PayloadApplied): readonly SupervisorEffect[] {
-  const receipt = event.isReceipt ? [received(event.fingerprint, event.standing.version.seq)] : [];
+  const receipt = event.isReceipt ? [received(event.fingerprint, event.membership.version.seq)] : [];
   return receipt.concat(reportApplied(event, null), reportReplaced(context, event));
 }
 
 /** The members that a removed node keeps asking for a newer payload: those of the last payload that listed the node. */
 function formerMembersOf({
-  standing,
+  membership,
   revoked,
   companions: formerMembers,
 }: SupervisorContext): readonly string[] {
-  return revoked ? formerMembers : (standing?.members ?? []);
+  return revoked ? formerMembers : (membership?.members ?? []);
 }
 
 /** Takes the leader's own new payload into the context. The payload is already stored, so it may be sent to peers. */
 // g[impl leader.send-first]
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
-  const { standing, actor } = event;
+  const { membership, actor } = event;
   return {
     changes: {
-      standing,
+      membership,
       revoked: false,
       companions: [],
-      revocationVoices: removalReportersAfter(context, standing),
+      revocationVoices: removalReportersAfter(context, membership),
       ...bookAfter(context, event),
     },
     effects: [
       { do: 'tree', event: verifiedOfPublished(context, event) },
       ...spread(context, event),
       ...fetchBack(context, event),
-      { do: 'applier', event: { type: 'standing.changed', standing } },
+      { do: 'applier', event: { type: 'membership.changed', membership } },
       ...reportApplied(event, actor),
       ...reportReplaced(context, event),
     ],
@@ -115,7 +118,7 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
 /** The event that makes the tree broadcast the leader's own payload. */
 export function verifiedOfPublished(
   { input }: SupervisorContext,
-  { standing: { version, lineBytes }, patch, membersRemoved }: PayloadPublished,
+  { membership: { version, lineBytes }, patch, membersRemoved }: PayloadPublished,
 ): PayloadVerified {
   const offer = { version, lineBytes, patch };
   return {
@@ -129,27 +132,27 @@ export function verifiedOfPublished(
 }
 
 function bookAfter(
-  { book, standing: before }: SupervisorContext,
-  { standing, membersRemoved }: PayloadApplied | PayloadPublished,
+  { book, membership: before }: SupervisorContext,
+  { membership, membersRemoved }: PayloadApplied | PayloadPublished,
 ): Pick<SupervisorContext, 'book'> {
   const staysAsItIs = before !== null && membersRemoved.length === 0;
-  return { book: staysAsItIs ? book : boundedBook(book, standing) };
+  return { book: staysAsItIs ? book : boundedBook(book, membership) };
 }
 
 // g[impl membership.trust]
 /** Removed members get their notice first, then the trust gate closes, then the remaining peers learn of the new payload. */
 function spread(context: SupervisorContext, event: PayloadApplied | PayloadPublished): SupervisorEffect[] {
-  const { standing, membersAdded, membersRemoved } = event;
-  const { version, role, lineBytes } = standing;
+  const { membership, membersAdded, membersRemoved } = event;
+  const { version, role, lineBytes } = membership;
   const stored: SupervisorEffect = {
     do: 'tree',
-    event: { type: 'payload.stored', claim: standing, lineBytes },
+    event: { type: 'payload.stored', claim: membership, lineBytes },
   };
   const hasSameMembers = membersAdded.length + membersRemoved.length === 0;
-  const ledBefore = context.standing?.role === 'leader';
+  const ledBefore = context.membership?.role === 'leader';
   if (hasSameMembers && ledBefore === (role === 'leader') && !isCatchingUp(context))
     return [stored, tellLinks];
-  const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membershipOf(standing) };
+  const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membershipOf(membership) };
   if (hasSameMembers) return [stored, tellLinks, toDialLoop];
   const out = Object.values(context.links).filter(({ fingerprint }) => membersRemoved.includes(fingerprint));
   const proven = followsDirectly(context, event) ? out : [];
@@ -166,28 +169,31 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
 
 // g[impl removal.sent-nothing-else]
 /** Only the very next version is sent to a removed member: after a gap, the payload may have values set after the removal. */
-function followsDirectly({ standing }: SupervisorContext, event: PayloadApplied | PayloadPublished): boolean {
-  return event.setAside === undefined && standing?.version.seq === event.standing.version.seq - 1;
+function followsDirectly(
+  { membership }: SupervisorContext,
+  event: PayloadApplied | PayloadPublished,
+): boolean {
+  return event.setAside === undefined && membership?.version.seq === event.membership.version.seq - 1;
 }
 
 // g[impl membership.return]
 /** A member that was removed and is invited again waits up to minutes between its dials, so the leader dials it. */
 function fetchBack({ book }: SupervisorContext, event: PayloadPublished): SupervisorEffect[] {
-  const { membersAdded, standing } = event;
+  const { membersAdded, membership } = event;
   const rows = book.filter(({ fingerprint }) => membersAdded.includes(fingerprint));
   if (rows.length === 0) return [];
   return [
-    { do: 'dialLoop', event: { ...membershipOf(standing), rows } },
+    { do: 'dialLoop', event: { ...membershipOf(membership), rows } },
     { do: 'dialLoop', event: { type: 'addresses.told', rows } },
   ];
 }
 
 export function reportApplied(
-  { standing, paramsChanged, membersAdded, membersRemoved, retries }: PayloadApplied | PayloadPublished,
+  { membership, paramsChanged, membersAdded, membersRemoved, retries }: PayloadApplied | PayloadPublished,
   actor: RequestActor | null,
 ): SupervisorEffect[] {
   const by = actor === null ? {} : { actor };
-  const { seq } = standing.version;
+  const { seq } = membership.version;
   const params_changed = paramsChanged.filter((name) => name !== memberLabelName);
   const members_changed = membersAdded.length + membersRemoved.length > 0;
   const effects: SupervisorEffect[] = [
@@ -210,10 +216,10 @@ function retryAsked({ seq, app, param, restart, resume }: Retry): SupervisorEffe
 
 // g[impl terms.replaced]
 function reportReplaced(
-  { standing: before }: SupervisorContext,
+  { membership: before }: SupervisorContext,
   event: PayloadApplied | PayloadPublished,
 ): SupervisorEffect[] {
-  const { leaderFingerprint: leader_fp, version } = event.standing;
+  const { leaderFingerprint: leader_fp, version } = event.membership;
   if (before === null || before.leaderFingerprint === leader_fp) return [];
   const replaced = { leader_fp, old_leader_fp: before.leaderFingerprint, seq: version.seq };
   const set_aside = event.setAside ?? 0;
@@ -223,9 +229,9 @@ function reportReplaced(
 // g[impl leader.recovery]
 /** A leader that takes a payload from a member was restored from a backup. */
 export function reportRecovered(context: SupervisorContext, event: PayloadApplied): SupervisorStep {
-  if (context.standing?.role !== 'leader' || event.standing.role !== 'leader' || event.revokesUs)
+  if (context.membership?.role !== 'leader' || event.membership.role !== 'leader' || event.revokesUs)
     return nothing;
-  const { seq } = event.standing.version;
+  const { seq } = event.membership.version;
   return sending({ do: 'emit', event: { type: 'grove.leader-state-recovered', seq } });
 }
 
@@ -252,7 +258,7 @@ export function reportFork(context: SupervisorContext, event: ForkDetected): Sup
   const effects: SupervisorEffect[] = [
     { do: 'emit', event: { type: 'grove.fork-detected', seq, hashes, peer_fp: fingerprint } },
   ];
-  if (context.standing?.role === 'leader') {
+  if (context.membership?.role === 'leader') {
     effects.push({
       do: 'publisher',
       event: {
@@ -270,9 +276,9 @@ export function reportFork(context: SupervisorContext, event: ForkDetected): Sup
 
 export function settlePublished(
   context: SupervisorContext,
-  { requestId, standing }: PayloadPublished,
+  { requestId, membership }: PayloadPublished,
 ): SupervisorStep {
-  const { version, members, groveId, leaderFingerprint } = standing;
+  const { version, members, groveId, leaderFingerprint } = membership;
   const value: MembershipSummary & MemberCount = {
     grove_id: groveId,
     seq: version.seq,
@@ -302,12 +308,12 @@ export function settleUnchanged(context: SupervisorContext, { requestId }: Publi
 }
 
 /** The answer to a request that succeeded: grove, version, leader and member count of the current payload. */
-function heldValue({ standing }: SupervisorContext): MembershipSummary & MemberCount {
+function heldValue({ membership }: SupervisorContext): MembershipSummary & MemberCount {
   return {
-    grove_id: standing?.groveId ?? '',
-    seq: standing?.version.seq ?? 0,
-    leader_fp: standing?.leaderFingerprint ?? '',
-    members_count: standing?.members.length ?? 0,
+    grove_id: membership?.groveId ?? '',
+    seq: membership?.version.seq ?? 0,
+    leader_fp: membership?.leaderFingerprint ?? '',
+    members_count: membership?.members.length ?? 0,
   };
 }
 

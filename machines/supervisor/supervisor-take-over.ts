@@ -1,6 +1,6 @@
 /** The supervisor and a takeover by this node: when it is refused, and how the node waits for members before it publishes. */
 import type { Refusal } from '../../src/protocol/types.ts';
-import type { Publish, Standing } from '../events.ts';
+import type { Membership, Publish } from '../events.ts';
 import { sending, together } from '../step.ts';
 import {
   type SupervisorContext,
@@ -40,7 +40,7 @@ export const removedRefusal: Refusal = {
 /** Begins a takeover. The node leads once it has published its first payload. */
 export function takeOver(context: SupervisorContext, event: Publish): SupervisorStep {
   if (overridesMembers(event)) return begin(event, 'at-once');
-  const replacing = context.standing?.leaderFingerprint ?? null;
+  const replacing = context.membership?.leaderFingerprint ?? null;
   const seek: SupervisorEffect[] = [
     { do: 'dialLoop', event: { type: 'wake' } },
     { do: 'dialLoop', event: { type: 'members.seek', replacing } },
@@ -85,8 +85,8 @@ export function hearsOfRemoval(
 }
 
 /** The leader hands the grove over to this node. */
-export function isNext(standing: Standing | null, ownFingerprint: string): boolean {
-  return standing?.succession?.next === ownFingerprint;
+export function isNext(membership: Membership | null, ownFingerprint: string): boolean {
+  return membership?.succession?.next === ownFingerprint;
 }
 
 // g[impl terms.hand-over]
@@ -94,7 +94,7 @@ export function isNext(standing: Standing | null, ownFingerprint: string): boole
 export function takeHandedOver(context: SupervisorContext): SupervisorStep {
   const event: Publish = {
     type: 'publish',
-    requestId: `hand-over.${context.standing?.version.seq ?? 0}`,
+    requestId: `hand-over.${context.membership?.version.seq ?? 0}`,
     change: { kind: 'take-over' },
     expectSeq: null,
     force: false,

@@ -20,17 +20,17 @@ export function stateOf({ system }: View): GroveState {
   if (snapshot.matches({ member: 'leading' })) return 'leading';
   if (snapshot.matches({ member: 'following' })) return 'following';
   if (snapshot.matches('joining')) return 'joining';
-  return snapshot.context.standing === null
+  return snapshot.context.membership === null
     ? 'outside'
-    : snapshot.context.standing.role === 'leader'
+    : snapshot.context.membership.role === 'leader'
       ? 'leading'
       : 'following';
 }
 
 /** Null outside a grove. */
 export function currentPayload({ system }: View): Payload | null {
-  const { standing } = system;
-  const cached = standing === null ? null : system.cache.get(standing.version);
+  const { membership } = system;
+  const cached = membership === null ? null : system.cache.get(membership.version);
   return cached === null ? null : cached.payload;
 }
 
@@ -76,11 +76,11 @@ export function signedPayloadOf(
   { system, store }: NodeView,
   seq?: number | string,
 ): Result<StoredPayload, Refusal> {
-  const { standing } = system.supervisor.getSnapshot().context;
-  if (standing === null) return refusalOf('no-grove');
-  const current = seq === undefined ? system.cache.get(standing.version) : null;
+  const { membership } = system.supervisor.getSnapshot().context;
+  if (membership === null) return refusalOf('no-grove');
+  const current = seq === undefined ? system.cache.get(membership.version) : null;
   if (current !== null) return { ok: true, value: { ...current.signed } };
-  const stored = namedVersion(store, seq ?? standing.version.seq);
+  const stored = namedVersion(store, seq ?? membership.version.seq);
   return stored.ok ? { ok: true, value: { ...stored.value.signed } } : stored;
 }
 

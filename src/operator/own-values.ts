@@ -24,7 +24,7 @@ const keptPayloads = new WeakMap<Payload, Payload>();
 export function ownPayload(parts: OwnParts): Payload | null {
   const { system, store, ownFingerprint } = parts;
   const current = currentPayload(parts);
-  if (current === null || isListed(system.standing?.members ?? [], ownFingerprint)) return current;
+  if (current === null || isListed(system.membership?.members ?? [], ownFingerprint)) return current;
   const kept =
     keptPayloads.get(current) ??
     lastListing(store, ownFingerprint)?.payload ??

@@ -42,7 +42,7 @@ export interface MembershipTable {
   /** Null without a membership, and for one written before the key was kept. */
   leaderKey(): string | null;
   /** Whether the membership was marked as revoked, and the role; null without one. */
-  standing(): Pick<StoredMembership, 'role' | 'revokedAtSeq'> | null;
+  state(): Pick<StoredMembership, 'role' | 'revokedAtSeq'> | null;
   /** Makes the leader's key unknown, as in a database that is older than the storage of keys. */
   forgetKey(): void;
   /** `cell` and `signature` are the commit's payload and signature as the columns take them. */
@@ -71,7 +71,7 @@ export function membershipTable(
   const selectKey = connection.prepare<Pick<MembershipColumns, 'leader_key'>>(
     'SELECT leader_key FROM grove_membership_details',
   );
-  const selectStanding = connection.prepare<Pick<MembershipColumns, 'role' | 'revoked_at_seq'>>(
+  const selectState = connection.prepare<Pick<MembershipColumns, 'role' | 'revoked_at_seq'>>(
     'SELECT role, revoked_at_seq FROM grove_membership JOIN grove_membership_details USING (id)',
   );
   const forgetKey = connection.prepare("UPDATE grove_membership_details SET leader_key = x''");
@@ -122,8 +122,8 @@ export function membershipTable(
       const columns = selectKey.get();
       return columns === undefined ? null : keyOf(columns);
     },
-    standing: () => {
-      const columns = selectStanding.get();
+    state: () => {
+      const columns = selectState.get();
       return columns === undefined ? null : { role: columns.role, revokedAtSeq: columns.revoked_at_seq };
     },
     forgetKey: () => {

@@ -50,7 +50,7 @@ export function repairGrove(
   const lost = current === null ? lostVersion(stored, version) : null;
   // With levels the rows depend on the node's key, so the node restores them itself when it starts. A removed node has the rows of
   // an earlier payload.
-  const isGroveLevel = !usesLevels(payload) && tables.membership.standing()?.revokedAtSeq === null;
+  const isGroveLevel = !usesLevels(payload) && tables.membership.state()?.revokedAtSeq === null;
   const areRowsSound = !isGroveLevel || isProjected(tables.params.params(), paramRows(payload));
 
   const parts = [
@@ -142,8 +142,8 @@ function commitOf(
   tables: GroveTables,
 ): PayloadCommit | null {
   if (signed.leader_key === null) return null;
-  const standing = tables.membership.standing();
-  const { revokedAtSeq = null, role = 'follower' } = standing ?? {};
+  const state = tables.membership.state();
+  const { revokedAtSeq = null, role = 'follower' } = state ?? {};
   return {
     role,
     groveId: payload.grove_id,

@@ -20,7 +20,7 @@ function instead(
   leader: TestNode,
   address = leader.transport.address,
 ): Promise<SettledRequest> {
-  const { groveId = null, succession } = leader.context.standing ?? {};
+  const { groveId = null, succession } = leader.context.membership ?? {};
   const key = succession?.recoveryKey ?? null;
   const pin = { leaderFingerprint: leader.fingerprint, leaderKey: null, groveId, acceptRollback: false };
   const targets = [{ address, fingerprint: leader.fingerprint }];
@@ -31,7 +31,7 @@ function instead(
 }
 
 function recover(node: TestNode, number = 0, from?: number | string) {
-  const groveId = node.context.standing?.groveId ?? '';
+  const groveId = node.context.membership?.groveId ?? '';
   const grant = signRecovery({ groveId, recovery: number, leaderFingerprint: node.fingerprint }, paper);
   const change = { kind: 'take-over', recovery: { number, grant } } as const;
   return node.change(from === undefined ? change : { ...change, from }, { force: true });
@@ -132,9 +132,9 @@ describe('a recovery', () => {
     const [old, next, standby] = await withKey();
     await recover(old);
     grove.advance(1_000);
-    expect(old.context.standing?.succession?.standby).toEqual([standby.fingerprint]);
+    expect(old.context.membership?.succession?.standby).toEqual([standby.fingerprint]);
     await recover(next, 1);
-    expect(next.context.standing?.succession?.standby).toEqual([]);
+    expect(next.context.membership?.succession?.standby).toEqual([]);
   });
 
   // g[verify recovery.unknown-parts]
@@ -143,7 +143,7 @@ describe('a recovery', () => {
     await old.stop();
     const thief = new HandMadePeer(grove, 1);
     thief.dial(next);
-    thief.hello(next, { protocol_version: 2, line: next.context.standing?.version.termChain ?? '' });
+    thief.hello(next, { protocol_version: 2, line: next.context.membership?.version.termChain ?? '' });
     const params = [{ name: 'odd', kind: 'hologram', value: '' }];
     thief.say(forged(next, { seq: next.seq + 1, odd: true, params, secrets: [{ name: 'x' }] }).message);
     expect(next.param('odd')).toBe('');

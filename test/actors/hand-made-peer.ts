@@ -51,7 +51,7 @@ export class HandMadePeer {
   hello(node: TestNode, change: Fields = {}): void {
     this.say({
       type: 'hello',
-      grove_id: node.context.standing?.groveId ?? '',
+      grove_id: node.context.membership?.groveId ?? '',
       our_seq: node.seq,
       our_payload_hash: node.hash,
       our_role: 'follower',

@@ -32,12 +32,12 @@ describe('founding a grove', () => {
 
   it('is refused inside a grove, and nothing changes', async () => {
     const [leader] = (await grove.formed(2)) as [TestNode];
-    const { groveId } = leader.context.standing ?? {};
+    const { groveId } = leader.context.membership ?? {};
     expect(await leader.found()).toMatchObject({
       ok: false,
       reason: { code: 'already_installed', details: { grove_id: groveId } },
     });
-    expect([leader.seq, leader.context.standing?.groveId]).toEqual([2, groveId]);
+    expect([leader.seq, leader.context.membership?.groveId]).toEqual([2, groveId]);
   });
 });
 
@@ -50,7 +50,7 @@ describe('joining a grove', () => {
     await leader.change({ kind: 'invite', member: joiner.member });
     expect(await joiner.join(leader)).toEqual({
       ok: true,
-      value: { grove_id: leader.context.standing?.groveId, seq: 2, leader_fp: leader.fingerprint },
+      value: { grove_id: leader.context.membership?.groveId, seq: 2, leader_fp: leader.fingerprint },
     });
     expect(joiner.eventsOfType('grove.peer-connected')).toHaveLength(1);
     expect(joiner.store.membership()).toMatchObject({ role: 'follower', current: { seq: 2 } });
@@ -220,7 +220,7 @@ describe('leaving a grove', () => {
   // g[verify membership.leave]
   it('leaving closes every link and deletes the grove, but keeps its last number', async () => {
     const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
-    const { groveId = '' } = leader.context.standing ?? {};
+    const { groveId = '' } = leader.context.membership ?? {};
     await leader.set('greeting', 'kia ora');
     grove.advance(1_000);
     expect(await member.leave()).toEqual({ ok: true, value: {} });

@@ -47,7 +47,7 @@ it('a leader that its standby removed takes the grove back only when told that i
   });
   expect(await old.change({ kind: 'take-over', althoughRemoved: true })).toMatchObject({ ok: true });
   grove.advance(60_000);
-  expect([old, second, third].map(({ context }) => context.standing?.leaderFingerprint)).toEqual(
+  expect([old, second, third].map(({ context }) => context.membership?.leaderFingerprint)).toEqual(
     Array(3).fill(old.fingerprint),
   );
 });
@@ -121,7 +121,7 @@ it('a member that a thief has removed takes changes from its recovery on', async
   const [thief, trusted] = (await grove.formed(3)) as [TestNode, TestNode, TestNode];
   await thief.change({ kind: 'recovery-key', key: paper.publicKey });
   grove.advance(5_000);
-  const groveId = trusted.context.standing?.groveId ?? '';
+  const groveId = trusted.context.membership?.groveId ?? '';
   await thief.change({ kind: 'revoke', fp: trusted.fingerprint });
   grove.advance(5_000);
   for (let count = 0; count < 20; count += 1) await thief.set('release', `stolen-${count}`);
@@ -158,13 +158,13 @@ it('a removed leader that lacks its removal remembers the word of it, refuses a 
   expect(await old.change(revoke)).toMatchObject(refused);
   expect(await old.change(revoke, force)).toMatchObject({ ok: true });
   grove.advance(60_000);
-  expect(informed.context.standing?.leaderFingerprint).toBe(old.fingerprint);
+  expect(informed.context.membership?.leaderFingerprint).toBe(old.fingerprint);
 });
 
 // g[verify terms.removed] g[verify terms.recovery]
 it('a leader that was removed after a recovery is refused a takeover without the key, and stays removed', async () => {
   const [directory, , third] = await withoutLeader();
-  const groveId = third.context.standing?.groveId ?? '';
+  const groveId = third.context.membership?.groveId ?? '';
   const grant = signRecovery({ groveId, recovery: 0, leaderFingerprint: third.fingerprint }, paper);
   await third.change({ kind: 'take-over', recovery: { number: 0, grant } }, force);
   await third.change({ kind: 'revoke', fp: signerOf(1).fingerprint }, force);

@@ -42,7 +42,7 @@ async function prepared() {
 
 function recovery({ context, fingerprint: leaderFingerprint }: TestNode) {
   const grant = signRecovery(
-    { groveId: context.standing?.groveId ?? '', recovery: 0, leaderFingerprint },
+    { groveId: context.membership?.groveId ?? '', recovery: 0, leaderFingerprint },
     paper,
   );
   return { ...takeOver, recovery: { number: 0, grant } };
@@ -164,7 +164,7 @@ it('members that a thief removed one by one follow the recovery of the one that 
   await leader.stop();
   await member.change(recovery(member), force);
   grove.advance(10_000);
-  expect([first, second].map(({ context }) => context.standing?.leaderFingerprint)).toEqual(
+  expect([first, second].map(({ context }) => context.membership?.leaderFingerprint)).toEqual(
     Array(2).fill(member.fingerprint),
   );
 });

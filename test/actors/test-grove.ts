@@ -252,11 +252,11 @@ export class TestNode {
   }
 
   get seq(): number {
-    return this.context.standing?.version.seq ?? 0;
+    return this.context.membership?.version.seq ?? 0;
   }
 
   get hash(): string {
-    return this.context.standing?.version.hash ?? '';
+    return this.context.membership?.version.hash ?? '';
   }
 
   get context() {
@@ -317,7 +317,7 @@ export class TestNode {
     more: { leader?: string; groveId?: string; acceptRollback?: boolean; as?: string } = {},
   ): Promise<SettledRequest> {
     const inviters = through instanceof TestNode ? [through] : through;
-    const leader = inviters[0]?.context.standing?.leaderFingerprint ?? inviters[0]?.fingerprint ?? '';
+    const leader = inviters[0]?.context.membership?.leaderFingerprint ?? inviters[0]?.fingerprint ?? '';
     return this.#ask((requestId) =>
       this.system.request({
         type: 'join',

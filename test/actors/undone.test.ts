@@ -82,7 +82,7 @@ describe('after a takeover by a standby that was behind', () => {
     expect(problemsOf(leader).find(({ code }) => code === 'changes-undone')?.message).toMatch(
       new RegExp(`gone.*motd.*vault.*dismiss ${shortHash(lost.hash)}`),
     );
-    expect(leader.context.standing?.members).toContain(gone.fp);
+    expect(leader.context.membership?.members).toContain(gone.fp);
     for (const name of [shortHash(lost.hash), lost.seq])
       expect(namedVersion(leader.store, name)).toMatchObject({ value: { version: lost } });
   });
@@ -352,7 +352,7 @@ describe('the version at which two sides parted', () => {
     await member.stop();
     await count(old, 2);
     const grant = signRecovery(
-      { groveId: old.context.standing?.groveId ?? '', recovery: 0, leaderFingerprint: standby.fingerprint },
+      { groveId: old.context.membership?.groveId ?? '', recovery: 0, leaderFingerprint: standby.fingerprint },
       signerOf(7),
     );
     const recovery = how === 'recovery' && { recovery: { number: 0, grant } };
@@ -360,7 +360,7 @@ describe('the version at which two sides parted', () => {
     grove.advance(5_000);
     const back = start(3);
     grove.advance(60_000);
-    expect([back.context.standing?.leaderFingerprint, back.store.setAside(), undoneOn(standby)]).toEqual([
+    expect([back.context.membership?.leaderFingerprint, back.store.setAside(), undoneOn(standby)]).toEqual([
       standby.fingerprint,
       [],
       [],
@@ -517,7 +517,7 @@ it('only the leader can settle a claim', async () => {
   const { member, leader, lost } = await afterBlindTakeOver();
   const returned = new HandMadePeer(grove, 9);
   returned.dial(member);
-  returned.hello(member, { protocol_version: 2, line: member.context.standing?.version.termChain ?? '' });
+  returned.hello(member, { protocol_version: 2, line: member.context.membership?.version.termChain ?? '' });
   const settled = { type: 'replaced', step: 'settled', ...lost, left_out: true };
   returned.say({ ...settled, signature: signerOf(9).sign(Buffer.from('settled')) });
   expect(returned.end).toBeNull();

@@ -1,6 +1,6 @@
 /** The example grove as machines see it: the state of a node, and messages from other nodes. */
 import type { CandidateVerified } from '../../machines/applier/applier-actors.ts';
-import type { JoinPin, Standing } from '../../machines/events.ts';
+import type { JoinPin, Membership } from '../../machines/events.ts';
 import type { Candidate } from '../../machines/peer/peer-events.ts';
 import type { Json, Payload, RequestActor } from '../../src/protocol/types.ts';
 import {
@@ -20,7 +20,7 @@ export const outsider = 'aa'.repeat(32);
 export const operator: RequestActor = { kind: 'ctl', id: 'f0', display: 'ada' };
 
 /** What a node holds that took the example payload with some changes. */
-export function standingOf(change: Partial<Payload> = {}, more: Partial<Standing> = {}): Standing {
+export function membershipOf(change: Partial<Payload> = {}, more: Partial<Membership> = {}): Membership {
   const payload = examplePayload(change);
   const message = versionOf(payload);
   return {

@@ -5,10 +5,10 @@ import type { PublishInput } from '../../machines/publisher/publisher-events.ts'
 import { publisherMachine } from '../../machines/publisher/publisher-machine.ts';
 import { publishQueueMax } from '../../src/protocol/index.ts';
 import { leader } from '../protocol/fixtures.ts';
-import { operator, own, second, standingOf, third } from './grove-fixtures.ts';
+import { membershipOf, operator, own, second, third } from './grove-fixtures.ts';
 import { begin, type Row, said, step, walk } from './transition-rows.ts';
 
-const standing = standingOf({}, { role: 'leader' });
+const membership = membershipOf({}, { role: 'leader' });
 const ownFingerprint = leader.fingerprint;
 
 function publish(requestId: string, more: Partial<Publish> = {}): Publish {
@@ -30,8 +30,8 @@ function request(requestId: string, more: object = {}) {
 
 const heard = (fingerprint: string, seq = 42) => ({ type: 'member.heard' as const, fingerprint, seq });
 
-function started(of: typeof standing | null = standing) {
-  return begin(publisherMachine, { standing: of, ownFingerprint });
+function started(of: typeof membership | null = membership) {
+  return begin(publisherMachine, { membership: of, ownFingerprint });
 }
 
 type Publisher = ReturnType<typeof started>['snapshot'];
@@ -50,7 +50,7 @@ function actsIn(rows: readonly Row[]) {
   );
 }
 
-const publishes = (wanted: object, current: typeof standing | null): Row => ({
+const publishes = (wanted: object, current: typeof membership | null): Row => ({
   act: 'publishChange',
   with: { request: wanted, current: current?.version ?? null },
 });
@@ -71,14 +71,14 @@ describe('a publisher that starts', () => {
 
 describe('a change', () => {
   const publishing = step(publisherMachine, ready, publish('a', { expectSeq: 42 }));
-  const next = standingOf({ seq: 43 }, { role: 'leader' });
+  const next = membershipOf({ seq: 43 }, { role: 'leader' });
   const changes = { membersAdded: [third], membersRemoved: [], paramsChanged: ['greeting'] };
-  const patch = { base: standing.version.hash, lineBytes: 300 };
-  const stored = { type: 'publish.stored', standing: next, patch, ...changes } as const;
+  const patch = { base: membership.version.hash, lineBytes: 300 };
+  const stored = { type: 'publish.stored', membership: next, patch, ...changes } as const;
 
   // g[verify leader.persist-then-speak]
   it('is reported to the supervisor once the store has the payload', () => {
-    expect(publishing.rows).toEqual([publishes(request('a', { expectSeq: 42 }), standing)]);
+    expect(publishing.rows).toEqual([publishes(request('a', { expectSeq: 42 }), membership)]);
     expect(said(step(publisherMachine, publishing.snapshot, stored).rows)).toEqual([
       {
         to: 'parent',
@@ -86,7 +86,7 @@ describe('a change', () => {
           type: 'payload.published',
           requestId: 'a',
           actor: operator,
-          standing: next,
+          membership: next,
           patch,
           ...changes,
         },
@@ -107,7 +107,9 @@ describe('a change', () => {
   ] as const)('that %s is answered, and takes no number', (_title, answer, sent) => {
     const { rows, snapshot } = step(publisherMachine, publishing.snapshot, answer);
     expect(said(rows)).toEqual([{ to: 'parent', event: sent }]);
-    expect(step(publisherMachine, snapshot, publish('b')).rows).toEqual([publishes(request('b'), standing)]);
+    expect(step(publisherMachine, snapshot, publish('b')).rows).toEqual([
+      publishes(request('b'), membership),
+    ]);
   });
 
   // g[verify leader.queue]

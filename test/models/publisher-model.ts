@@ -1,6 +1,6 @@
 /** A leader with three members, with one, or about to found its grove, and what its operator and its members do. */
 import { assign } from 'xstate';
-import type { Publish, Standing } from '../../machines/events.ts';
+import type { Membership, Publish } from '../../machines/events.ts';
 import { publisherMachine } from '../../machines/index.ts';
 import { publishQueueMax } from '../../src/protocol/index.ts';
 import type { VersionId } from '../../src/protocol/types.ts';
@@ -22,7 +22,7 @@ function possible(label: string, event: PublisherEvent): Possible<PublisherMachi
   return { label, event };
 }
 
-function standing(version: VersionId, members: readonly string[] = [own, 'a', 'b', 'c']): Standing {
+function membership(version: VersionId, members: readonly string[] = [own, 'a', 'b', 'c']): Membership {
   return {
     groveId: 'grove',
     leaderFingerprint: own,
@@ -64,7 +64,7 @@ function alphabet({ start, memory, surroundings, reach }: Moment<PublisherMachin
   for (const { id: requestId } of queue) {
     may.push(possible(`${requestId} is withdrawn`, { type: 'request.withdraw', requestId }));
   }
-  const grows = reach === 'walk' || seq <= (start.input.standing?.version.seq ?? 0);
+  const grows = reach === 'walk' || seq <= (start.input.membership?.version.seq ?? 0);
   for (const fingerprint of ['a', 'b', 'stranger']) {
     for (const said of grows ? [0, seq, seq + 1] : [0, seq]) {
       may.push(possible(`${fingerprint} holds ${said}`, { type: 'member.heard', fingerprint, seq: said }));
@@ -76,16 +76,16 @@ function alphabet({ start, memory, surroundings, reach }: Moment<PublisherMachin
   }
   if (start.name.startsWith('a takeover')) may.push(possible('all are linked', { type: 'members.sought' }));
   if (held !== null) {
-    may.push(possible('word of what is held', { type: 'standing.changed', standing: standing(held) }));
-    const late = standing({ seq: seq - 1, hash: 'late' });
-    may.push(possible('late word', { type: 'standing.changed', standing: late }));
+    may.push(possible('word of what is held', { type: 'membership.changed', membership: membership(held) }));
+    const late = membership({ seq: seq - 1, hash: 'late' });
+    may.push(possible('late word', { type: 'membership.changed', membership: late }));
   }
   if (grows) {
     const version = { seq: seq + 1, hash: `theirs${seq + 1}` };
-    may.push(possible('recovered', { type: 'standing.changed', standing: standing(version) }));
-    const alone = standing(version, [own]);
+    may.push(possible('recovered', { type: 'membership.changed', membership: membership(version) }));
+    const alone = membership(version, [own]);
     if (members.length < 4)
-      may.push(possible('recovered, alone', { type: 'standing.changed', standing: alone }));
+      may.push(possible('recovered, alone', { type: 'membership.changed', membership: alone }));
   }
   return [...may, ...answers({ memory, surroundings }, grows)];
 }
@@ -105,10 +105,10 @@ function answers(
   if (!grows) return may;
   const seq = (memory.held?.seq ?? 0) + 1;
   const more = { patch: null, membersAdded: [], membersRemoved: [], paramsChanged: [] };
-  const stored = standing({ seq, hash: `ours${seq}` });
+  const stored = membership({ seq, hash: `ours${seq}` });
   return [
     ...may,
-    { label: 'stored', event: { type: 'publish.stored', standing: stored, ...more }, answers: true },
+    { label: 'stored', event: { type: 'publish.stored', membership: stored, ...more }, answers: true },
   ];
 }
 
@@ -116,9 +116,9 @@ function answers(
 const full = Array.from({ length: publishQueueMax }, (_, index) => possible(`${index}`, publish(`${index}`)));
 
 const starts = [
-  { name: 'three members', input: { ownFingerprint: own, standing: standing(before) } },
-  { name: 'one member', input: { ownFingerprint: own, standing: standing(before, [own, 'a']) } },
-  { name: 'no grove yet', input: { ownFingerprint: own, standing: null } },
+  { name: 'three members', input: { ownFingerprint: own, membership: membership(before) } },
+  { name: 'one member', input: { ownFingerprint: own, membership: membership(before, [own, 'a']) } },
+  { name: 'no grove yet', input: { ownFingerprint: own, membership: null } },
 ];
 
 export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
@@ -126,12 +126,12 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
   starts: [
     {
       name: 'many changes wait',
-      input: { ownFingerprint: own, standing: standing(before) },
+      input: { ownFingerprint: own, membership: membership(before) },
       before: full.slice(0, -1),
     },
     ...(['at-once', 'after-listening'] as const).map((term) => ({
       name: `a takeover ${term}`,
-      input: { ownFingerprint: own, standing: standing(before) },
+      input: { ownFingerprint: own, membership: membership(before) },
       before: [possible('take over', { ...publish('take-over', term !== 'at-once'), term })],
       only: /^(publish|a holds [56]$|all are linked|recovered$|refused|paused|stored|after)/,
     })),
@@ -157,7 +157,7 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
   }),
   matters: ({ context }) => context.settled,
   oracle: {
-    begin: ({ input }, { after }) => beginPublisher(input.standing, input.ownFingerprint, after),
+    begin: ({ input }, { after }) => beginPublisher(input.membership, input.ownFingerprint, after),
     judge: judgePublisher,
     view: ({ held, members, heard, recovering, spoken, queue }) => ({
       held,
@@ -185,9 +185,9 @@ export const publisherModel: Model<PublisherMachine, PublisherMemory> = {
       mistake: 'late word of an older payload takes the leader back',
       machine: publisherMachine.provide({
         actions: {
-          takeStanding: assign(({ event }) =>
-            event.type === 'standing.changed' || event.type === 'publish.stored'
-              ? { current: event.standing.version, members: event.standing.members }
+          takeMembership: assign(({ event }) =>
+            event.type === 'membership.changed' || event.type === 'publish.stored'
+              ? { current: event.membership.version, members: event.membership.members }
               : {},
           ),
         },

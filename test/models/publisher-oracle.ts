@@ -3,7 +3,7 @@
  * another, each made on top of what is stored, answers every request once, and never takes a number twice.
  */
 import type { EventFrom } from 'xstate';
-import type { Standing } from '../../machines/events.ts';
+import type { Membership } from '../../machines/events.ts';
 import type { publisherMachine } from '../../machines/index.ts';
 import type { PublishInput } from '../../machines/publisher/publisher-events.ts';
 import type { VersionId } from '../../src/protocol/types.ts';
@@ -40,10 +40,10 @@ type PublisherHappening = Happening<PublisherEvent>;
 const hearingsMin = 2;
 const queueMax = 64;
 
-export function beginPublisher(standing: Standing | null, own: string, after: Happening<never>['after']) {
+export function beginPublisher(membership: Membership | null, own: string, after: Happening<never>['after']) {
   const memory: PublisherMemory = {
-    held: standing?.version ?? null,
-    members: standing?.members ?? [own],
+    held: membership?.version ?? null,
+    members: membership?.members ?? [own],
     settled: false,
     heard: [],
     recovering: [],
@@ -99,11 +99,11 @@ function hear(memory: PublisherMemory, event: PublisherEvent): PublisherMemory {
         spoken,
       };
     }
-    case 'standing.changed':
-      return event.standing.version.seq < seqOf(held) ? memory : take(memory, event.standing);
+    case 'membership.changed':
+      return event.membership.version.seq < seqOf(held) ? memory : take(memory, event.membership);
     case 'publish.stored':
-      demand(event.standing.version.seq > seqOf(held), 'no number is published twice');
-      return { ...take(memory, event.standing), current: null };
+      demand(event.membership.version.seq > seqOf(held), 'no number is published twice');
+      return { ...take(memory, event.membership), current: null };
     case 'members.sought':
       return isIdle(memory) && holds(memory) ? { ...memory, settled: true, recovering: [] } : memory;
     case 'draft.unchanged':
@@ -187,7 +187,7 @@ function isIdle({ current, yields }: PublisherMemory): boolean {
   return current === null && !yields;
 }
 
-function take(memory: PublisherMemory, { version, members }: Standing): PublisherMemory {
+function take(memory: PublisherMemory, { version, members }: Membership): PublisherMemory {
   return { ...memory, held: version, members };
 }
 

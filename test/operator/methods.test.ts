@@ -79,7 +79,7 @@ describe('/grove', () => {
       problems: [],
     });
     expect(await done('/grove/init', { label: 'clinic-1' })).toEqual({
-      grove_id: node.own.context.standing?.groveId,
+      grove_id: node.own.context.membership?.groveId,
       seq: 1,
       leader_fp: own,
     });
@@ -326,7 +326,7 @@ describe('an invite', () => {
         ],
         leader_fp: own.fingerprint,
         leader_key: own.publicKey,
-        grove_id: node.own.context.standing?.groveId,
+        grove_id: node.own.context.membership?.groveId,
       },
     });
   });

@@ -107,10 +107,10 @@ describe('a report that its author did not make, or made long ago, is found', ()
     const careless = Object.create(reports, {
       transition: {
         value: (...[snapshot, event, scope]: Parameters<typeof reports.transition>) => {
-          const { known, standing } = snapshot.context;
+          const { known, membership } = snapshot.context;
           if (!event.type.startsWith('reports.')) return reports.transition(snapshot, event, scope);
           // Nodes forward each new report of the leader over all links: without this comparison it would circulate for ever.
-          const leader = standing?.leaderFingerprint ?? '';
+          const leader = membership?.leaderFingerprint ?? '';
           const kept = known.filter((author) => author === leader);
           const context = { ...snapshot.context, known: kept };
           const next = reports.transition({ ...snapshot, context } as typeof snapshot, event, scope);

@@ -40,7 +40,7 @@ it('finds a member that sends the payload in force to a removed node that lies',
   const details = found((context, event) => {
     const step = welcomePeer(context, event);
     const { linkId } = event;
-    const { version } = context.standing ?? {};
+    const { version } = context.membership ?? {};
     if (
       version === undefined ||
       !step.effects.some((effect) => effect.do === 'peer' && effect.event.type === 'peer.retire')

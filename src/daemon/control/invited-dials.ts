@@ -32,7 +32,7 @@ export class InvitedDials {
     if (this.#timers.has(fingerprint)) this.#clock.clearTimeout(this.#timers.get(fingerprint));
     const dial = () => {
       this.#timers.delete(fingerprint);
-      if (!isListed(system.standing?.members ?? [], fingerprint)) return;
+      if (!isListed(system.membership?.members ?? [], fingerprint)) return;
       const links = Object.values(noticesOf(system.supervisor.system).links.links);
       const isLinked = links.some((link) => link.fingerprint === fingerprint);
       // Only a report shows that the member has joined: a join may still fail after the link is up.

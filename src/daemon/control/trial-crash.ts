@@ -16,8 +16,8 @@ export function holdAfterCrash(system: DeploySystem, store: DeployNodeStore): St
  * The value on trial may have caused the last crash, and may crash the program again at the first call. So a member waits the full time,
  * in which its report can reach the leader and an abort can arrive. A leader that tries the value waits until it has counted its crash.
  */
-function reportsCrash({ standing, reporter, supervisor }: DeploySystem, store: DeployNodeStore): boolean {
-  const trial = standing?.trial;
+function reportsCrash({ membership, reporter, supervisor }: DeploySystem, store: DeployNodeStore): boolean {
+  const trial = membership?.trial;
   if (trial === undefined || (reporter.crashSeq ?? 0) < trial.id || reporter.ownTrial() === null)
     return false;
   const setbacks = whenStoreFails(

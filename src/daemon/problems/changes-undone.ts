@@ -22,7 +22,7 @@ const claimQuietMs = 5_000;
 
 export function undoneVersions(parts: NodeView): readonly UndoneVersion[] {
   const { system, store, clock } = parts;
-  if (system.standing?.role !== 'leader') return [];
+  if (system.membership?.role !== 'leader') return [];
   const isShown = ({ state, noticedAt }: ReplacedRow) =>
     state === 'undone' ||
     (state === 'claimed' && Math.abs(clock.now() - (parseTimestamp(noticedAt) ?? 0)) >= claimQuietMs);
@@ -121,10 +121,10 @@ export async function dismissUndone(
   publish: (change: Change) => Promise<Result<unknown, Refusal>>,
 ): Promise<Result<{ readonly [key: string]: Json }, Refusal>> {
   const { system, store } = parts;
-  const { standing } = system;
-  if (standing !== null && standing.role !== 'leader') {
+  const { membership } = system;
+  if (membership !== null && membership.role !== 'leader') {
     const message = 'not the leader: undone changes are listed and dismissed on the leader';
-    const details = { leader_fp: standing.leaderFingerprint };
+    const details = { leader_fp: membership.leaderFingerprint };
     return { ok: false, reason: { code: 'requirements_invalid', message, details } };
   }
   const loss = dismissLoss(parts, name);

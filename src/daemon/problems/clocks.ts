@@ -22,9 +22,9 @@ const reportAgeMsMax = relayTimes.pulse + futureToleranceMs;
 
 // g[impl payload.clock-difference]
 export function clockProblems(parts: ControlSources): readonly Problem[] {
-  const { standing } = parts.system.supervisor.getSnapshot().context;
-  if (standing === null) return [];
-  if (standing.role === 'leader') return ofMembers(parts);
+  const { membership } = parts.system.supervisor.getSnapshot().context;
+  if (membership === null) return [];
+  if (membership.role === 'leader') return ofMembers(parts);
   const differences = ofLeader(parts);
   return differences === null ? [] : [problemOf('created-in-future', { differences })];
 }

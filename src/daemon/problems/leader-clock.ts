@@ -17,9 +17,9 @@ export function leaderClockAhead({
   store,
   clock,
 }: Pick<ControlSources, 'system' | 'store' | 'clock'>): number | null {
-  const { standing } = system.supervisor.getSnapshot().context;
-  if (standing === null || standing.role === 'leader') return null;
-  const { leaderFingerprint: leader } = standing;
+  const { membership } = system.supervisor.getSnapshot().context;
+  if (membership === null || membership.role === 'leader') return null;
+  const { leaderFingerprint: leader } = membership;
   const known = knownReports({ system }).known.get(leader);
   const { startedMs, wallOffsetMs } = system.reporter;
   const nowMs = clock.now();
@@ -27,7 +27,7 @@ export function leaderClockAhead({
   const waiting = futurePayload({ store });
   const newest =
     waiting === null
-      ? { seq: standing.version.seq, at: standing.createdAt }
+      ? { seq: membership.version.seq, at: membership.createdAt }
       : { seq: waiting.seq, at: String(waiting.signed.payload.created_at) };
   const payloadAheadMs = (parseTimestamp(newest.at) ?? 0) - nowMs;
   if (newest.seq > (known?.report.seq ?? 0) && payloadAheadMs > futureToleranceMs)

@@ -57,7 +57,7 @@ export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'give
 // g[impl enrolment.reachable]
 /** Resolves when each hub that has just joined has named its own addresses, which takes it two seconds. */
 export async function hubsNamedAddresses(parts: NodeView): Promise<void> {
-  if (parts.system.standing?.role !== 'leader') return;
+  if (parts.system.membership?.role !== 'leader') return;
   const isAwaited = (row: BookRow) =>
     row.direction !== null &&
     row.links === null &&

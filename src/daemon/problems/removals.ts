@@ -7,12 +7,12 @@ import type { ControlSources } from '../control/control-sources.ts';
 
 export function removalProblems(parts: ControlSources): readonly Problem[] {
   const {
-    standing,
+    membership,
     revoked,
     revocationVoices: revocationReporters,
   } = parts.system.supervisor.getSnapshot().context;
   const replaced = revocationReporters.length > 0 ? [problemOf('suspected-revoked', { leads: true })] : [];
-  const leads = standing?.role === 'leader' && !revoked;
+  const leads = membership?.role === 'leader' && !revoked;
   return [
     ...removedLeader(parts),
     ...(leads ? [...replaced, ...removedKeys(parts), ...recoveryKeyNeeded(parts)] : []),
@@ -36,7 +36,7 @@ function keyOnNode(parts: ControlSources, leads: boolean): readonly Problem[] {
 
 // g[impl removal.key-problem]
 function removedKeys(parts: ControlSources): readonly Problem[] {
-  const hasRecoveryKey = parts.system.standing?.succession?.recoveryKey != null;
+  const hasRecoveryKey = parts.system.membership?.succession?.recoveryKey != null;
   return leadingKeys(parts)
     .filter(({ is_member, is_destroyed }) => !is_member && !is_destroyed)
     .map(({ fingerprint, label, why }) => {

@@ -11,14 +11,14 @@ const problemsMax = 10;
 // g[impl fetch.copies]
 /** A hub or a standby fetches after each publish, so it has a problem only when its fetch is stuck. Its own apps report theirs. */
 export function lackingSources(parts: ControlSources): readonly Problem[] {
-  const { sources, standing } = parts.system;
+  const { sources, membership } = parts.system;
   const wanted = sources.wanted();
   return [...sources.named]
     .flatMap((sha256) => {
       const holding = sources.holdings.get(sha256);
       const trouble = holding?.isNeeded ? fetchTroubleOf([sources.stateOf(holding.source)]) : null;
       if (trouble === null) return [];
-      const isShown = standing?.role === 'leader' || (trouble.code !== 'fetching' && !wanted.has(sha256));
+      const isShown = membership?.role === 'leader' || (trouble.code !== 'fetching' && !wanted.has(sha256));
       return isShown ? [{ sha256, fetch: trouble.fetch }] : [];
     })
     .slice(0, problemsMax)

@@ -22,7 +22,7 @@ const membersMax = 10;
 // g[impl healing.told]
 export function storageProblems(parts: ControlSources): readonly Problem[] {
   const { system, store, clock } = parts;
-  const { standing, revoked, rejoinRoute = null } = system.supervisor.getSnapshot().context;
+  const { membership, revoked, rejoinRoute = null } = system.supervisor.getSnapshot().context;
   const { disk, access, unwritable, unrecorded, damage } = store.care.condition();
   const problems = [...damageProblems(parts)];
   if (disk !== null) problems.push(problemOf(`disk-${disk}`, unwritable));
@@ -30,12 +30,12 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
   if (access === 'unreadable')
     problems.push(problemOf('store-unreadable', { part: 'the database', error: unwritable ?? '' }));
   if (unrecorded !== undefined) problems.push(problemOf('record-unwritable', { error: unrecorded }));
-  if (rejoinRoute?.isRevoked === true && standing === null) problems.push(problemOf('revoked'));
+  if (rejoinRoute?.isRevoked === true && membership === null) problems.push(problemOf('revoked'));
   else if (rejoinRoute !== null && unwritable === null)
     problems.push(
       problemOf('version-lost', {
         seq: rejoinRoute.confirmed.seq,
-        hasGrove: standing !== null,
+        hasGrove: membership !== null,
         isRestored: rejoinRoute.backupSeq !== undefined,
         isRevoked: revoked || rejoinRoute.isRevoked,
       }),
@@ -48,7 +48,7 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
     at,
     lost: healing.lostCount > 0 ? describeLostParts(healing) : null,
   });
-  if (standing?.role !== 'leader') {
+  if (membership?.role !== 'leader') {
     const own = openHealing(store);
     if (own === null || !isRecent(own)) return problems;
     return [...problems, problemOf('store-healed', factsOf({ ...own, lostCount: own.lost.length }), null)];
@@ -80,7 +80,7 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
 export function damageProblems({ system, store }: ControlSources): readonly Problem[] {
   const { damage, isUnchecked } = store.care.condition();
   if (damage === null) return [];
-  const leads = system.standing?.role === 'leader';
+  const leads = system.membership?.role === 'leader';
   if (!leads || isUnchecked !== true) return [problemOf('store-damaged', damage, { leads })];
   const error = 'the error may pass, and the node checks every page within seconds';
   return [problemOf('store-unreadable', { part: 'the database', error })];
@@ -107,13 +107,13 @@ function healedMembers(parts: ControlSources) {
 /** Null when no loss has this id. The id names one loss, so an operator cannot dismiss a later one unseen. */
 export function dismissLoss(parts: ControlSources, id: string): Dismissed | null {
   const { system, store } = parts;
-  const seq = system.standing?.version.seq ?? 0;
+  const seq = system.membership?.version.seq ?? 0;
   if (store.note(lostWritesNote)?.id === id) {
     store.keepNotes(lostWritesNote.of(null));
     const own = currentPayload(parts)?.members.find(({ fp }) => fp === parts.ownFingerprint);
     return { seq, hash: id, dismissed: true, member: own?.label ?? 'this node' };
   }
-  const healed = system.standing?.role === 'leader' ? healedMembers(parts) : [];
+  const healed = system.membership?.role === 'leader' ? healedMembers(parts) : [];
   const member = healed.find(({ healing }) => healing.id === id);
   if (member === undefined) return null;
   const before = store.note(dismissedLossesNote);

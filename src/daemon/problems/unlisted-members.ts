@@ -41,11 +41,11 @@ export class UnlistedMembers {
     system,
     ownFingerprint,
   }: Pick<ControlSources, 'system' | 'ownFingerprint'>): readonly Problem[] {
-    const { standing } = system;
-    if (standing?.role !== 'leader') return [];
+    const { membership } = system;
+    if (membership?.role !== 'leader') return [];
     const unlisted = [...this.#strangers].filter(
       ([fingerprint, { atMs }]) =>
-        this.#clock.monotonicMs() - atMs < shownMs && !isListed(standing.members, fingerprint),
+        this.#clock.monotonicMs() - atMs < shownMs && !isListed(membership.members, fingerprint),
     );
     const last = unlisted.at(-1);
     if (last === undefined) return [];

@@ -58,7 +58,7 @@ export class Convergence {
     if (machine !== 'tree' && machine !== 'supervisor') return;
     const { context = {} } = inspected.snapshot as ShownSnapshot;
     if (machine === 'supervisor') {
-      this.#own((context.standing as Holding | null | undefined)?.version?.seq ?? 0);
+      this.#own((context.membership as Holding | null | undefined)?.version?.seq ?? 0);
       return;
     }
     const links = context.links as Links;

@@ -68,7 +68,7 @@ export function treeViewOf({ newest: { version }, delivery, links }: TreeState):
 
 /** `holdings`: the links of the tree, by which reports go around a peer that has vanished. */
 export function routeViewOf(relay: RelayState, holdings?: Holdings): RouteView {
-  const leader = relay.standing?.leaderFingerprint ?? null;
+  const leader = relay.membership?.leaderFingerprint ?? null;
   const hop = nextHopOf(relay, holdings);
   const informed = new Set(informedLinks(relay));
   const handed = relay.routing.handed.filter(({ age }) => age !== 'late');

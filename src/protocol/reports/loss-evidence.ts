@@ -47,10 +47,10 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   // g[impl report.lost-links]
   /** Notes that a member's last link broke. Returns whether this node's report is outdated: by that loss, or by the end of its upstream. */
   noteLinkEnd(link: RelayLink, loss: Omit<LostLink, 'fp'> | null): boolean {
-    const { links, standing, lost } = this.facts;
+    const { links, membership, lost } = this.facts;
     const { fingerprint: fp } = link;
     const isGone = !links.some(({ fingerprint }) => fingerprint === fp);
-    const isLost = loss !== null && isGone && isListed(standing?.members ?? [], fp);
+    const isLost = loss !== null && isGone && isListed(membership?.members ?? [], fp);
     if (isLost) this.facts.lost = [...lost.filter((other) => other.fp !== fp), { fp, ...loss }];
     return isLost || (this.isUpstream(link) && !links.some((other) => this.isUpstream(other)));
   }
@@ -58,10 +58,10 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
   // g[impl report.too-old]
   /** A member that was refused for its age counts as lost. Returns whether that is news: the member dials again and again. */
   noteTooOld(fp: string, now: number): boolean {
-    const { standing, lost, known } = this.facts;
+    const { membership, lost, known } = this.facts;
     const noted = lost.find((link) => link.fp === fp && link.isTooOld);
     const isNews = noted === undefined || (known.get(fp)?.heardMs ?? noted.sinceMs) > noted.sinceMs;
-    if (!isNews || !isListed(standing?.members ?? [], fp)) return false;
+    if (!isNews || !isListed(membership?.members ?? [], fp)) return false;
     this.facts.lost = [
       ...lost.filter((link) => link.fp !== fp),
       { fp, sinceMs: now, hasLeft: false, isTooOld: true },

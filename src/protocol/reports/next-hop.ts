@@ -14,32 +14,32 @@ export type Holdings = readonly { readonly linkId: string; readonly theirs: Vers
  * peer that vanished keeps its link until the idle time-out, but announces nothing.
  */
 export function nextHopOf(facts: RelayFacts, holdings: Holdings = []): RelayLink | undefined {
-  const { standing, rank, fingerprint } = facts;
-  if (standing === null || isLeading(facts)) return undefined;
+  const { membership, rank, fingerprint } = facts;
+  if (membership === null || isLeading(facts)) return undefined;
   const direct = leaderLinkOf(facts);
   if (direct?.isSilent === false) return direct;
   const own = { rank: rank ?? 0, fingerprint };
   const nearer = informedLinks(facts).filter((link) => !link.isSilent && isNearer(link, own));
   const isCurrent = (link: RelayLink) =>
-    holdings.some(({ linkId, theirs }) => linkId === link.linkId && theirs.seq >= standing.version.seq);
+    holdings.some(({ linkId, theirs }) => linkId === link.linkId && theirs.seq >= membership.version.seq);
   return nearestOf(nearer.filter(isCurrent)) ?? nearestOf(nearer);
 }
 
 /** The link with the leader, which may be younger than the report that gave this node its rank. */
-export function leaderLinkOf({ standing, links }: RelayFacts): RelayLink | undefined {
-  return links.find((link) => link.fingerprint === standing?.leaderFingerprint);
+export function leaderLinkOf({ membership, links }: RelayFacts): RelayLink | undefined {
+  return links.find((link) => link.fingerprint === membership?.leaderFingerprint);
 }
 
 /** Neighbours that have the leader's newest report, and so know their rank. */
 export function informedLinks(facts: RelayFacts): readonly RelayLink[] {
-  const count = countOf(facts, facts.standing?.leaderFingerprint ?? '');
+  const count = countOf(facts, facts.membership?.leaderFingerprint ?? '');
   return facts.links.filter((one) => one.leaderCount === count && isOfMember(facts, one));
 }
 
 // g[impl removal.sent-nothing-else]
 /** A removed member may keep a link for a moment. It gets no reports, and is no route to the leader. */
-export function isOfMember({ standing }: RelayFacts, link: RelayLink): boolean {
-  return standing !== null && isListed(standing.members, link.fingerprint);
+export function isOfMember({ membership }: RelayFacts, link: RelayLink): boolean {
+  return membership !== null && isListed(membership.members, link.fingerprint);
 }
 
 /** The count of an author's newest known report; -1 without a report. */
@@ -48,8 +48,8 @@ export function countOf({ known }: RelayFacts, author: string): number {
 }
 
 /** The rank of most members in a grove of this size, where the leader has 24 links and each next member passes on to five. */
-export function ranksOf({ standing }: RelayFacts): number {
-  const others = Math.max(1, (standing?.members.length ?? 0) - 1);
+export function ranksOf({ membership }: RelayFacts): number {
+  const others = Math.max(1, (membership?.members.length ?? 0) - 1);
   return 1 + Math.max(0, Math.ceil(Math.log(others / leaderLinksMin) / Math.log(5)));
 }
 

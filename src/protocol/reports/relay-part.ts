@@ -6,7 +6,7 @@ import type { Upstream } from './report-details.ts';
 import type { ReportHistory } from './report-history.ts';
 
 /** The grove, leader, version and members that the relay works with. */
-export interface RelayStanding {
+export interface RelayMembership {
   readonly groveId: string;
   readonly leaderFingerprint: string;
   readonly version: VersionId;
@@ -18,7 +18,7 @@ export interface RelayStanding {
 export interface RelayFacts {
   readonly fingerprint: string;
   /** Null outside a grove. */
-  readonly standing: RelayStanding | null;
+  readonly membership: RelayMembership | null;
   readonly links: readonly RelayLink[];
   /** Links that the leader's newest report took to come here; 0 on the leader, null before one came. */
   readonly rank: number | null;
@@ -135,6 +135,6 @@ export abstract class RelayPart<State, Timer extends RelayTimer, Owned extends k
   }
 }
 
-export function isLeading({ standing, fingerprint }: RelayFacts): boolean {
-  return standing?.leaderFingerprint === fingerprint;
+export function isLeading({ membership, fingerprint }: RelayFacts): boolean {
+  return membership?.leaderFingerprint === fingerprint;
 }

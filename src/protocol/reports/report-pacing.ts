@@ -57,7 +57,7 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   /** Asks for a report. A publish cuts a long rest short; any other request waits for the running timer. */
   request(why: 'publish' | 'change'): void {
     const { due, isPaced, restMs } = this.state;
-    if (this.facts.standing === null) return;
+    if (this.facts.membership === null) return;
     const isLongRest = isPaced && due !== 'publish' && why === 'publish' && restMs > this.#shortRest();
     this.state.due = due === 'publish' ? due : why;
     if (isPaced && !isLongRest) return;
@@ -91,7 +91,7 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   /** Has the due report made, unless a burst holds it back. Returns whether it is made. */
   makeIfDue(): boolean {
     const { due, burst, restMs } = this.state;
-    if (due === null || this.facts.standing === null) this.state.isPaced = false;
+    if (due === null || this.facts.membership === null) this.state.isPaced = false;
     else if (burst !== 'none') this.state.burst = 'holding';
     else {
       this.state.due = null;
@@ -147,6 +147,6 @@ export class Pacing extends RelayPart<PacingState, 'report' | 'pause' | 'burst' 
   }
 
   #shortRest(minMs = pacingTimes.rest): number {
-    return Math.max(minMs, (this.facts.standing?.members.length ?? 0) * pacingTimes.restPerMember);
+    return Math.max(minMs, (this.facts.membership?.members.length ?? 0) * pacingTimes.restPerMember);
   }
 }

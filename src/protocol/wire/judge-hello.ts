@@ -9,7 +9,7 @@ import { otherReason } from './abort-reasons.ts';
 export const protocolVersion = 2;
 
 /** Whom we follow when the hello arrives. */
-export interface OurStanding {
+export interface OurMembership {
   readonly fingerprint: string;
   readonly leaderFingerprint: string;
   /** Null while joining a grove whose id is not known yet. */
@@ -32,7 +32,7 @@ export type HelloVerdict =
  * peer claimed on this link before.
  */
 export function judgeHello(
-  ours: OurStanding,
+  ours: OurMembership,
   theirFingerprint: string,
   hello: HelloMessage,
   claimed: Pick<HelloMessage, 'our_seq' | 'line'>,

@@ -18,7 +18,7 @@ export function claimsAreStored(): Check {
         if (sentSignatures.has(message.signature)) return;
         sentSignatures.add(message.signature);
       }
-      const isOfLeader = message.type === 'version' && node.context?.standing?.role === 'leader';
+      const isOfLeader = message.type === 'version' && node.context?.membership?.role === 'leader';
       const detail = isOfLeader ? unstored(node, message) : claim(node, message);
       if (detail !== null) world.violate('claims-are-stored', node, detail);
     },

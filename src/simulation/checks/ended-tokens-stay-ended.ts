@@ -55,7 +55,7 @@ export function endedTokensStayEnded(): Check {
     name,
     afterChange: (world, node) => {
       for (const token of books.get(world)?.values() ?? []) {
-        if (token.issuer !== node || node.context === null || node.context.standing?.role === 'leader')
+        if (token.issuer !== node || node.context === null || node.context.membership?.role === 'leader')
           continue;
         // The disk decides: a starting process has not read it yet.
         if (token.ended === null && node.store.membership()?.role !== 'leader')

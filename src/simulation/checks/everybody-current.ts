@@ -21,13 +21,13 @@ export function everybodyCurrent(): Check {
 
 /** Honest members that run and do not hold what the leader holds. */
 export function membersBehind(world: World): readonly SimulatedNode[] {
-  const { standing } = world.leader.context ?? {};
-  if (standing === null || standing === undefined) return world.honest;
-  const members = new Set(standing.members);
+  const { membership } = world.leader.context ?? {};
+  if (membership === null || membership === undefined) return world.honest;
+  const members = new Set(membership.members);
   return world.honest.filter((node) => {
     if (node.process === null || node.version?.hash === world.leader.version?.hash) return false;
     // A member of a grove that was founded again stays in the old one until an operator moves it.
-    const isElsewhere = (node.context?.standing?.groveId ?? standing.groveId) !== standing.groveId;
+    const isElsewhere = (node.context?.membership?.groveId ?? membership.groveId) !== membership.groveId;
     return members.has(node.fingerprint) && isIn(node) && !isElsewhere;
   });
 }

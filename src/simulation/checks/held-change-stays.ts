@@ -142,8 +142,8 @@ function areLinked(world: World, { holders, lost }: Loss): boolean {
     node.lies === null &&
     !node.diskIsFull &&
     node.context?.revoked === false &&
-    node.context.standing?.groveId === lost.payload.grove_id &&
-    node.context.standing.leaderFingerprint === leader.fingerprint;
+    node.context.membership?.groveId === lost.payload.grove_id &&
+    node.context.membership.leaderFingerprint === leader.fingerprint;
   const reached = new Set(isSound(leader) ? [leader] : []);
   for (const node of reached) {
     for (const link of node.process?.transport.links ?? []) {

@@ -90,7 +90,7 @@ export function promotedOnReports(): Check {
       const isNew = signature !== undefined && !madeAt.has(signature);
       if (isNew) madeAt.set(signature, world.time.now);
       // A leader needs no report of its own apps.
-      if (isNew || node.context?.standing?.role === 'leader') noteConfirmation(world, node);
+      if (isNew || node.context?.membership?.role === 'leader') noteConfirmation(world, node);
       return null;
     },
   };

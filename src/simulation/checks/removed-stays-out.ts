@@ -36,12 +36,12 @@ export function removedStaysOut(): Check {
         if (inPayload(payload, fingerprint) || isRemoval(node, payload, fingerprint)) return;
         world.violate(name, node, `sent ${peer} payload ${payload.seq}, which is later than its removal`);
       } else if (message.type === 'reports' || message.type === 'peers') {
-        const { standing, revoked } = node.context ?? {};
-        if (standing == null || revoked === true || lists(standing.members, fingerprint)) return;
+        const { membership, revoked } = node.context ?? {};
+        if (membership == null || revoked === true || lists(membership.members, fingerprint)) return;
         world.violate(
           name,
           node,
-          `sent ${message.type} to ${peer}, which payload ${standing.version.seq} does not list`,
+          `sent ${message.type} to ${peer}, which payload ${membership.version.seq} does not list`,
         );
       }
     },

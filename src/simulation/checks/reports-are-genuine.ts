@@ -60,15 +60,15 @@ function authorOf(world: World, { key }: Report): string {
 
 /** Running members whose current version is missing in the leader's reports. */
 function unheard(world: World): string[] {
-  const { standing } = world.leader.context ?? {};
-  if (standing === null || standing === undefined || world.leader.lies !== null) return [];
+  const { membership } = world.leader.context ?? {};
+  if (membership === null || membership === undefined || world.leader.lies !== null) return [];
   const known = knownReports(world.leader);
   const isMember = (node: SimulatedNode) =>
     node !== world.leader &&
     node.process !== null &&
     node.context?.revoked !== true &&
-    node.context?.standing?.groveId === standing.groveId &&
-    standing.members.includes(node.fingerprint);
+    node.context?.membership?.groveId === membership.groveId &&
+    membership.members.includes(node.fingerprint);
   return world.honest.filter(isMember).flatMap((node) => {
     const seq = known.get(node.fingerprint)?.report.seq;
     if (seq === node.version?.seq) return [];

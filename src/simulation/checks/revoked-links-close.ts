@@ -30,11 +30,11 @@ export function revokedLinksClose(): Check {
 /** A peer with an open link that the current payload does not list. */
 function strangerOf(world: World, node: SimulatedNode): string | null {
   const { process, context } = node;
-  const { standing, revoked } = context ?? {};
-  if (process === null || standing === null || standing === undefined) return null;
+  const { membership, revoked } = context ?? {};
+  if (process === null || membership === null || membership === undefined) return null;
   // A removed node may keep links to its former members: one that accepts it has a payload which lists it again.
   const members =
-    revoked === true ? [standing.leaderFingerprint, ...(context?.companions ?? [])] : standing.members;
+    revoked === true ? [membership.leaderFingerprint, ...(context?.companions ?? [])] : membership.members;
   for (const link of process.transport.links) {
     const isOpen = link.isAccepted && !link.isOver && !link.isClosing;
     if (!isOpen || isListed(members, link.fingerprint)) continue;
@@ -42,7 +42,7 @@ function strangerOf(world: World, node: SimulatedNode): string | null {
     // It asks for the payload in force, and is shown out in a moment.
     if (other !== undefined && world.formerMembersMayAsk(node, other)) continue;
     const name = other?.name ?? link.fingerprint;
-    return `is still linked to ${name}, which is no member by payload ${standing.version.seq}`;
+    return `is still linked to ${name}, which is no member by payload ${membership.version.seq}`;
   }
   return null;
 }

@@ -67,7 +67,7 @@ export function assignedAppsRun(): Check {
       if (signers.keys === null || process === null) return null;
       const reportOf = (fp: string) => knownReports(node).get(fp)?.report.signature;
       if (!lacks.has(reportOf(node.fingerprint))) lacks.set(reportOf(node.fingerprint), lackOf(node));
-      if (node.context?.standing?.role !== 'leader' || world.time.now < nextLookAt) return null;
+      if (node.context?.membership?.role !== 'leader' || world.time.now < nextLookAt) return null;
       nextLookAt = world.time.now + lookEveryMs;
       const lackAt = (fp: string) => (fp === node.fingerprint ? lackOf(node) : lacks.get(reportOf(fp)));
       // Judging the members costs far more than this look.

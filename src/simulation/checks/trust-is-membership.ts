@@ -39,11 +39,11 @@ const nobody: readonly string[] = [];
 
 function trustedBy(
   state: string,
-  { standing, revoked, companions: formerMembers }: Context,
+  { membership, revoked, companions: formerMembers }: Context,
 ): readonly string[] {
-  if (state === 'member' && !revoked) return standing?.members ?? nobody;
+  if (state === 'member' && !revoked) return membership?.members ?? nobody;
   // A node removed from a grove with standbys accepts its former fellow members, any other revoked one the leader.
-  return state === 'revoked' && standing !== null ? [standing.leaderFingerprint] : formerMembers;
+  return state === 'revoked' && membership !== null ? [membership.leaderFingerprint] : formerMembers;
 }
 
 function isSameList(some: readonly string[], others: readonly string[]): boolean {

@@ -39,7 +39,7 @@ export function carryOutRescue(world: World, instruction: RescueInstruction): vo
       const { leader } = world;
       if (node === leader && instruction.fails !== true) return;
       const signer = instruction.fails === true ? world.recovery : leader.signer;
-      const recoveryKey = leader.context?.standing?.succession?.recoveryKey ?? null;
+      const recoveryKey = leader.context?.membership?.succession?.recoveryKey ?? null;
       const pin = {
         leaderFingerprint: signer.fingerprint,
         leaderKey: signer.publicKey,

@@ -8,7 +8,7 @@ export function setSecret(world: World, instruction: SecretInstruction): void {
   const named = instruction.for?.flatMap((number) => world.nodes[number]?.fingerprint ?? []) ?? null;
   const keepsReaders = named === null && instruction.forAll !== true;
   const node = instruction.node === undefined ? world.leader : world.nodes[instruction.node];
-  const members = node?.context?.standing?.members ?? [];
+  const members = node?.context?.membership?.members ?? [];
   // The operator interface refuses a reader that is no member.
   if (named?.some((fingerprint) => !members.includes(fingerprint)) === true) return;
   const value = newSecretValue(world, named ?? (keepsReaders ? 'same' : 'all'));

@@ -25,7 +25,7 @@ export function carryOutOnToken(world: World, instruction: TokenInstruction): vo
   // Only a node that is in no grove asks.
   if (machine === undefined || machine.process === null || machine.onDisk !== null) return;
   const { fingerprint, name: host } = machine;
-  const isListed = issuer.context?.standing?.members.includes(fingerprint) === true;
+  const isListed = issuer.context?.membership?.members.includes(fingerprint) === true;
   const end = endOf(world, token);
   desk.enrol(secret, { fingerprint, key: machine.signer.publicKey, host, machineId: host }, (answer) => {
     world.noted(machine, 'enrolled', answer.ok ? answer.value.label : answer.reason.message);

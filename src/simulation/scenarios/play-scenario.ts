@@ -37,7 +37,7 @@ function judge({ world, violations }: Played, mustFail: readonly ExpectedFailure
 
 /** Nodes that the scenario expects as members at the end, and that are outside the grove. */
 function missing({ world }: Played, mustBeIn: readonly number[]): readonly Violation[] {
-  const members = new Set(world.leader.context?.standing?.members ?? []);
+  const members = new Set(world.leader.context?.membership?.members ?? []);
   return mustBeIn.flatMap((number) => {
     const node = world.node(number);
     const isIn = members.has(node.fingerprint) && node.version?.hash === world.leader.version?.hash;

@@ -23,7 +23,7 @@ export function recordingOf(connection: Connection, { membership, floors, notes 
   const changes = connection.prepare<{ readonly count: number }>('SELECT total_changes() AS count');
   const machine = connection.prepare<{ readonly id: string }>('SELECT machine_id AS id FROM own_machine');
   return {
-    leads: () => membership.standing()?.role === 'leader',
+    leads: () => membership.state()?.role === 'leader',
     lastFloor: floors.last,
     keepFloor: (floor) => connection.write(() => floors.keep(floor)),
     machineId: () => machine.get()?.id ?? null,

@@ -10,7 +10,7 @@ import type { SupervisorToTree } from '../../../machines/gossip-events.ts';
 import type { TreeToPeer, TreeToWire } from '../../../machines/peer/peer-events.ts';
 import { type TreeEvent, treeTimes } from '../../../src/protocol/gossip/broadcast-tree.ts';
 import { arrivalBytesMax, arrivalBytesPerSecondMin, closeCodes } from '../../../src/protocol/index.ts';
-import { standingOf } from '../../machines/grove-fixtures.ts';
+import { membershipOf } from '../../machines/grove-fixtures.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { brings, greets, opens, says, stores } from '../../protocol/gossip/tree-fixture.ts';
 
@@ -35,13 +35,13 @@ function startTree() {
     invoke: { src: 'wire', id: 'wire', input: ({ context }) => context.linkId },
     on: { 'peer.close': { actions: ({ context, event }) => note(context.linkId, event) } },
   });
-  const standing = standingOf({}, { version: { seq: 4, hash: 'p4' } });
+  const membership = membershipOf({}, { version: { seq: 4, hash: 'p4' } });
   const node = setup({
     types: { events: {} as AnyEventObject },
     actors: { tree: treeActor, peer },
   }).createMachine({
     invoke: [
-      { src: 'tree', systemId: treeName, input: { ownFingerprint: 'us', boot: '7', standing } },
+      { src: 'tree', systemId: treeName, input: { ownFingerprint: 'us', boot: '7', membership } },
       ...['a', 'b'].map((linkId) => ({
         src: 'peer' as const,
         systemId: peerName(linkId),

@@ -67,11 +67,11 @@ it('a recovery from a version with a trial keeps the groups, and does not revive
   const history = await until(grove, readHistory(leader, { limit: 2 }));
   expect(history.map(({ message }) => message)).toEqual(['the clock jumped', undefined]);
 
-  const groveId = other.context.standing?.groveId ?? '';
+  const groveId = other.context.membership?.groveId ?? '';
   const grant = signRecovery({ groveId, recovery: 1, leaderFingerprint: other.fingerprint }, recovery);
   await other.change({ kind: 'take-over', from: id, recovery: { number: 1, grant } }, { force: true });
   grove.advance(1_000);
-  expect([member.context.standing?.leaderFingerprint, member.param('ntp')]).toEqual([
+  expect([member.context.membership?.leaderFingerprint, member.param('ntp')]).toEqual([
     other.fingerprint,
     'north',
   ]);

@@ -17,7 +17,7 @@ describe('a change', () => {
     expect(answer).toEqual({
       ok: true,
       value: {
-        grove_id: leader.context.standing?.groveId,
+        grove_id: leader.context.membership?.groveId,
         seq: 6,
         leader_fp: leader.fingerprint,
         members_count: 5,

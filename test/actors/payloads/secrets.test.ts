@@ -116,7 +116,7 @@ it('a leader that took over without the key of a secret passes it on, and advise
   grove.advance(1_000);
   expect(adviceOf(leader)).not.toContainEqual(expect.stringContaining('cannot read'));
 
-  const { groveId = '' } = other.system.supervisor.getSnapshot().context.standing ?? {};
+  const { groveId = '' } = other.system.supervisor.getSnapshot().context.membership ?? {};
   const grant = signRecovery({ groveId, recovery: 1, leaderFingerprint: other.fingerprint }, recovery);
   const taken = await other.change({ kind: 'take-over', recovery: { number: 1, grant } }, { force: true });
   expect(taken).toMatchObject({ ok: true });

@@ -33,7 +33,7 @@ function watch({ system, clock, fingerprint: ownFingerprint }: TestNode): () => 
 }
 
 function lackKey({ system, context }: TestNode): boolean {
-  const current = context.standing === null ? null : system.cache.get(context.standing.version);
+  const current = context.membership === null ? null : system.cache.get(context.membership.version);
   return current !== null && groveKeyOf(current.payload)?.keys.includes(null) === true;
 }
 
@@ -74,7 +74,7 @@ it('a reserved key outlives other versions, but not the version that takes it', 
   const leader = grove.node(1);
   await leader.found();
   const current = () => {
-    const cached = leader.system.standing && leader.system.cache.get(leader.system.standing.version);
+    const cached = leader.system.membership && leader.system.cache.get(leader.system.membership.version);
     assert(cached !== null, 'the node is in a grove');
     return cached.payload;
   };

@@ -137,7 +137,7 @@ export class ReleaseGrove {
 
   /** False if the trial has failed by itself. */
   async endTrial(step: 'abort' | 'promote'): Promise<boolean> {
-    const id = this.leader.system.standing?.trial?.id;
+    const id = this.leader.system.membership?.trial?.id;
     if (id !== undefined) await this.publish({ kind: 'trial', id, step });
     return id !== undefined;
   }

@@ -116,7 +116,7 @@ describe('a member whose database is gone', () => {
       else await site.run('restore', join(machine, 'backup'), '--replace');
       const healed = await start({ appsDir: dirname(file) });
       await soon(() => expect(read('wall.conf')).toBe('open'));
-      expect([healed.system.standing === null, read('runs')]).toEqual([how === 'healed', '']);
+      expect([healed.system.membership === null, read('runs')]).toEqual([how === 'healed', '']);
       expect((await healed.attempt('status')).stderr).toContain(how === 'healed' ? 'join' : 'restore again');
       await again(leader);
       await soon(() =>
@@ -229,7 +229,7 @@ describe('a member whose database is gone', () => {
       const healed = await start();
       await soon(() => expect(read('undos')).toBe('undo\n'));
       await again(leader);
-      await soon(() => expect(healed.system.standing).not.toBeNull());
+      await soon(() => expect(healed.system.membership).not.toBeNull());
       await isSettled();
       await soon(() => expect(read('runs')).toBe('2\n'));
       expect(read('undos')).toBe('undo\n');
@@ -304,7 +304,9 @@ describe('a member whose database is gone', () => {
       const putLeaderBack = snapshotOf(leader.dataDir);
       if (how === 'left') await site.run('leave');
       else await leader.run('revoke', 'site');
-      await soon(() => expect(site.system.standing === null || codesOf(site).includes('revoked')).toBe(true));
+      await soon(() =>
+        expect(site.system.membership === null || codesOf(site).includes('revoked')).toBe(true),
+      );
       await Promise.all([site.close(), leader.close()]);
       putLeaderBack();
       destroyDatabase(site.dataDir);
@@ -312,7 +314,7 @@ describe('a member whose database is gone', () => {
       const healed = await again(site);
       const expected = how === 'left' ? 'outside' : { rejoining: 'resting' };
       await soon(() => expect(healed.system.supervisor.getSnapshot().value).toEqual(expected));
-      expect([healed.system.standing, codesOf(healed).includes('revoked')]).toEqual([
+      expect([healed.system.membership, codesOf(healed).includes('revoked')]).toEqual([
         null,
         how === 'revoked',
       ]);
@@ -344,7 +346,7 @@ describe('a member whose database is gone', () => {
     destroyDatabase(site.dataDir);
     const healed = await again(site);
     await soon(() => expect(codesOf(healed)).toContain('revoked'));
-    expect(healed.system.standing).toBeNull();
+    expect(healed.system.membership).toBeNull();
     const { invite } = await leader.json('invite', 'site');
     await healed.run('join', invite);
     await expectToFollow(leader, healed);
@@ -542,7 +544,7 @@ it('an older database that an operator put there, or a restore, is used as it is
     await replace();
     const replaced = await again(site);
     expect(replaced.system.supervisor.getSnapshot().context).toMatchObject({
-      input: { healed: null, standing: { version: { seq } } },
+      input: { healed: null, membership: { version: { seq } } },
       awaitsCatchUp: false,
     });
     await replaced.close();

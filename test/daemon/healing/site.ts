@@ -99,7 +99,7 @@ export async function leaderAndSite(dataDir = temporaryDirectory()) {
     expectBack: (node: OperatedNode, release: string) =>
       soon(() => {
         expect(read('shop.conf')).toBe(`${release} k8Zq-Vw3x-T7pL-9sRd attic`);
-        expect(node.system.standing?.version.seq).toBe(payloadOf(leader).seq);
+        expect(node.system.membership?.version.seq).toBe(payloadOf(leader).seq);
         const row = rowOf();
         expect(row).toMatchObject({
           seq: payloadOf(leader).seq,
@@ -115,7 +115,7 @@ export async function leaderAndSite(dataDir = temporaryDirectory()) {
 export function recorded({ dataDir, system }: OperatedNode, release: string): Promise<unknown> {
   return soon(() => {
     const node = readRecord(dataDir)?.node;
-    expect(node).toMatchObject({ way: { confirmed: { seq: system.standing?.version.seq } } });
+    expect(node).toMatchObject({ way: { confirmed: { seq: system.membership?.version.seq } } });
     const values = node?.is === 'member' ? (appsIn(node)?.apps ?? []).flatMap((app) => app.values) : [];
     const releases = values.filter(({ name }) => name === 'release').map(({ kept }) => kept);
     expect(releases).toMatchObject([{ good: release }, { good: release }]);

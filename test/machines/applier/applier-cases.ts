@@ -3,17 +3,17 @@ import { expect } from 'vitest';
 import type { ApplierInput, KeepInput, StoreInput } from '../../../machines/applier/applier-actors.ts';
 import { applierMachine } from '../../../machines/applier/applier-machine.ts';
 import { leader } from '../../protocol/fixtures.ts';
-import { type Offer, own, second, standingOf } from '../grove-fixtures.ts';
+import { membershipOf, type Offer, own, second } from '../grove-fixtures.ts';
 import { begin, type Row, step, walk } from '../transition-rows.ts';
 
 export type Events = Parameters<typeof walk<typeof applierMachine>>[2][];
 export type Applier = ReturnType<typeof started>;
 
-export const standing = standingOf();
+export const membership = membershipOf();
 export const detail = expect.any(String);
 
 export function started(change: Partial<ApplierInput> = {}) {
-  const input = { ownFingerprint: own, standing, refused: [], strictTimestampWindow: false, ...change };
+  const input = { ownFingerprint: own, membership, refused: [], strictTimestampWindow: false, ...change };
   const { snapshot } = begin(applierMachine, input);
   return walk(applierMachine, snapshot, { type: 'parked.read', candidates: [] });
 }
@@ -32,12 +32,12 @@ export function judged({ candidate, verified }: Offer, from = started()) {
   return leadTo(from, candidate, verified);
 }
 
-export function storedAs(standingAfter: typeof standing, paramsChanged: readonly string[] = []) {
+export function storedAs(membershipAfter: typeof membership, paramsChanged: readonly string[] = []) {
   const members = { membersAdded: [], membersRemoved: [] };
-  return { type: 'payload.stored' as const, standing: standingAfter, ...members, paramsChanged };
+  return { type: 'payload.stored' as const, membership: membershipAfter, ...members, paramsChanged };
 }
 
-export const verifies = ({ candidate }: Offer, previous: typeof standing | null = standing): Row => ({
+export const verifies = ({ candidate }: Offer, previous: typeof membership | null = membership): Row => ({
   act: 'verifyCandidate',
   with: {
     message: candidate.message,
@@ -48,7 +48,7 @@ export const verifies = ({ candidate }: Offer, previous: typeof standing | null 
 });
 export const stores = ({ version }: Offer, change: Partial<StoreInput> = {}): Row => ({
   act: 'storePayload',
-  with: { version, previous: standing.version, revokesUs: false, replacesSameSeq: false, ...change },
+  with: { version, previous: membership.version, revokesUs: false, replacesSameSeq: false, ...change },
 });
 export const keeps = (input: KeepInput): Row => ({ spawn: expect.any(String), input });
 export const readsParked: Row = { spawn: expect.any(String), input: {} };

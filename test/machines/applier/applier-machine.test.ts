@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { applierMachine } from '../../../machines/applier/applier-machine.ts';
 import { candidateQueueMax } from '../../../src/protocol/index.ts';
 import { example, leader, noon } from '../../protocol/fixtures.ts';
-import { offer, own, pinOf, second, standingOf } from '../grove-fixtures.ts';
+import { membershipOf, offer, own, pinOf, second } from '../grove-fixtures.ts';
 import { walk } from '../transition-rows.ts';
 import {
   detail,
@@ -49,7 +49,7 @@ describe('a verified payload', () => {
     const offered = offer();
     const storing = judged(offered);
     expect(storing.out).toEqual([sentOn(offered), stores(offered)]);
-    const next = standingOf({ seq: 43 });
+    const next = membershipOf({ seq: 43 });
     const stored = leadTo(storing.snapshot, storedAs(next, ['greeting']));
     expect(stored.out).toEqual([
       {
@@ -58,7 +58,7 @@ describe('a verified payload', () => {
           type: 'payload.applied',
           isReceipt: true,
           fingerprint: second,
-          standing: next,
+          membership: next,
           membersAdded: [],
           membersRemoved: [],
           paramsChanged: ['greeting'],
@@ -127,7 +127,7 @@ describe('a verified payload', () => {
 
 describe('a node that joins', () => {
   const joining = (pin = pinOf()) =>
-    walk(applierMachine, started({ standing: null }), { type: 'join.began', pin });
+    walk(applierMachine, started({ membership: null }), { type: 'join.began', pin });
   const firstStored = (offered: ReturnType<typeof offer>) => stores(offered, { previous: null });
 
   it('takes a payload of any number that lists it', () => {

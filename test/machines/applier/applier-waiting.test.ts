@@ -1,17 +1,17 @@
 /** The applier walked without running it: payloads that wait, forks, and a store that fails. */
 import { describe, expect, it } from 'vitest';
 import { candidateQueueMax } from '../../../src/protocol/index.ts';
-import { type Offer, offer, operator, second, standingOf } from '../grove-fixtures.ts';
+import { membershipOf, type Offer, offer, operator, second } from '../grove-fixtures.ts';
 import type { Row } from '../transition-rows.ts';
 import {
   type Applier,
   judged,
   keeps,
   leadTo,
+  membership,
   readsParked,
   rejected,
   sentOn,
-  standing,
   started,
   storedAs,
   stores,
@@ -92,7 +92,7 @@ describe('a payload whose number is too far ahead', () => {
     expect(leadTo(started(), accept).out).toEqual([readsParked]);
     const storing = leadTo(started(), accept, read, far.verified);
     expect(storing.out).toEqual([sentOn(far, [], null), stores(far)]);
-    const { out } = leadTo(storing.snapshot, storedAs(standingOf({ seq: 2_000_000 })));
+    const { out } = leadTo(storing.snapshot, storedAs(membershipOf({ seq: 2_000_000 })));
     expect(out).toMatchObject([{ event: { type: 'payload.applied', isReceipt: false } }, settled(null)]);
   });
 
@@ -139,7 +139,7 @@ describe('a payload whose number is too far ahead', () => {
     const failed = leadTo(started(), accept, read, far.verified, full);
     expect(failed.out).toContainEqual(refused('internal'));
     for (const events of [[accept], [accept, read], [accept, read, far.verified]] as const) {
-      const { out } = leadTo(started(), ...events, { type: 'standing.lost' });
+      const { out } = leadTo(started(), ...events, { type: 'membership.lost' });
       expect(out).toEqual([refused('operation_in_progress')]);
     }
   });
@@ -147,15 +147,15 @@ describe('a payload whose number is too far ahead', () => {
 
 describe('a fork', () => {
   const theirs = offer({ seq: 42, params: [] });
-  const ours = standing.version;
+  const ours = membership.version;
   const [smaller, larger] = theirs.version.hash < ours.hash ? ['theirs', 'ours'] : ['ours', 'theirs'];
   /** A node that holds the other payload of the fork. */
-  const swapped = { ...standing, version: theirs.version, signature: theirs.candidate.message.signature };
+  const swapped = { ...membership, version: theirs.version, signature: theirs.candidate.message.signature };
 
   const cases: { readonly [which: string]: { from: Applier; offered: Offer; current: typeof ours } } = {
     [smaller]: { from: started(), offered: theirs, current: ours },
     [larger]: {
-      from: started({ standing: swapped }),
+      from: started({ membership: swapped }),
       offered: offer({ seq: 42 }),
       current: theirs.version,
     },
@@ -197,7 +197,7 @@ describe('a fork', () => {
         sentOn(offered),
         stores(offered, { previous: current, replacesSameSeq: true }),
       ]);
-      const stored = leadTo(storing.snapshot, storedAs({ ...standing, version: offered.version }));
+      const stored = leadTo(storing.snapshot, storedAs({ ...membership, version: offered.version }));
       expect(stored.out).toEqual([
         { to: 'parent', event: expect.objectContaining({ type: 'payload.applied' }) },
         forkReported(offered, current),
@@ -227,7 +227,7 @@ describe('a payload that cannot be stored', () => {
   it('makes the node report the full disk, the payload and the recovery once each', () => {
     const still = leadTo(failed.snapshot, retry, { type: 'store.failed', detail: 'still' });
     expect(still.out).toEqual([]);
-    const { out } = leadTo(still.snapshot, retry, storedAs(standingOf({ seq: 43 })));
+    const { out } = leadTo(still.snapshot, retry, storedAs(membershipOf({ seq: 43 })));
     expect(out).toMatchObject([
       { event: { type: 'store.recovered' } },
       { event: { type: 'payload.applied', isReceipt: false } },
@@ -238,7 +238,7 @@ describe('a payload that cannot be stored', () => {
     const newer = offer({ seq: 44 });
     const next = leadTo(failed.snapshot, newer.candidate, retry);
     expect(next.out).toEqual([verifies(newer)]);
-    const { out } = leadTo(next.snapshot, newer.verified, storedAs(standingOf({ seq: 44 })));
+    const { out } = leadTo(next.snapshot, newer.verified, storedAs(membershipOf({ seq: 44 })));
     expect(typesOf(out)).toEqual(['store.recovered', 'payload.applied', 'candidate.judged']);
     expect(out.at(-1)).toEqual(toLink({ kind: 'stale', seq: 43 }));
   });
@@ -251,16 +251,16 @@ describe('a payload that cannot be stored', () => {
   });
 
   it('is judged anew when the leader stored one of its own', () => {
-    const own43 = standingOf({ seq: 43, params: [] });
-    const { out } = leadTo(failed.snapshot, { type: 'standing.changed', standing: own43 });
+    const own43 = membershipOf({ seq: 43, params: [] });
+    const { out } = leadTo(failed.snapshot, { type: 'membership.changed', membership: own43 });
     expect(out).toEqual([{ to: 'parent', event: { type: 'store.recovered' } }, verifies(offered, own43)]);
   });
 });
 
 describe('a received payload that is being judged while the leader publishes one of its own', () => {
   const published = {
-    type: 'standing.changed',
-    standing: standingOf({ seq: 43 }, { role: 'leader' }),
+    type: 'membership.changed',
+    membership: membershipOf({ seq: 43 }, { role: 'leader' }),
   } as const;
 
   // g[verify leader.one-at-a-time]

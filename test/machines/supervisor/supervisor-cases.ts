@@ -5,29 +5,29 @@ import type {
   JoinRequest,
   JumpAccept,
   LeaveRequest,
+  Membership,
   PayloadApplied,
   PayloadPublished,
   Publish,
-  Standing,
 } from '../../../machines/events.ts';
 import type { CandidateOutcome, PeerClosed } from '../../../machines/peer/peer-events.ts';
 import type { SupervisorInput } from '../../../machines/supervisor/supervisor-context.ts';
 import { ByFingerprint } from '../../../src/protocol/index.ts';
 import { leader } from '../../protocol/fixtures.ts';
-import { operator, own, pinOf, second, standingOf, third } from '../grove-fixtures.ts';
+import { membershipOf, operator, own, pinOf, second, third } from '../grove-fixtures.ts';
 import { begin, type Row, walk } from '../transition-rows.ts';
 import { idleChildren, pair } from './with-links.ts';
 
 export const at = '2026-05-07T12:00:00Z';
 export const address = '10.0.0.2:7891';
-export const current = standingOf();
-export const ledHere = standingOf({}, { role: 'leader' });
+export const current = membershipOf();
+export const ledHere = membershipOf({}, { role: 'leader' });
 
 export function inputOf(change: Partial<SupervisorInput> = {}): SupervisorInput {
   return {
     ownFingerprint: own,
     boot: '77',
-    standing: current,
+    membership: current,
     revoked: false,
     book: [],
     reports: ByFingerprint.of([]),
@@ -94,12 +94,12 @@ export const closed = (linkId: string, fingerprint: string, end: Partial<PeerClo
   ...end,
 });
 
-export function applied(standing: Standing, more: Partial<PayloadApplied> = {}): PayloadApplied {
+export function applied(membership: Membership, more: Partial<PayloadApplied> = {}): PayloadApplied {
   return {
     type: 'payload.applied',
     isReceipt: false,
     fingerprint: second,
-    standing,
+    membership,
     membersAdded: [],
     membersRemoved: [],
     paramsChanged: [],
@@ -108,12 +108,12 @@ export function applied(standing: Standing, more: Partial<PayloadApplied> = {}):
   };
 }
 
-export function published(standing: Standing, more: Partial<PayloadPublished> = {}): PayloadPublished {
+export function published(membership: Membership, more: Partial<PayloadPublished> = {}): PayloadPublished {
   return {
     type: 'payload.published',
     requestId: 'p',
     actor: operator,
-    standing,
+    membership,
     patch: null,
     membersAdded: [],
     membersRemoved: [],
@@ -131,9 +131,9 @@ export const broken = (actorId: string) =>
 
 const start = (change: Partial<SupervisorInput>) => begin(pair, inputOf(change)).snapshot;
 
-export const outside = start({ standing: null });
+export const outside = start({ membership: null });
 export const following = start({});
-export const leading = start({ standing: ledHere, ownFingerprint: leader.fingerprint });
+export const leading = start({ membership: ledHere, ownFingerprint: leader.fingerprint });
 export const revoked = start({ revoked: true });
 export const founding = walk(pair, outside, found);
 export const joining = walk(pair, outside, join);
@@ -198,12 +198,12 @@ export const dialLeader = {
   to: 'dialLoop',
   event: { type: 'members.changed', members: [current.leaderFingerprint] },
 };
-export const heldStill = (standing: Standing) => ({
+export const heldStill = (membership: Membership) => ({
   to: 'applier',
-  event: { type: 'standing.changed', standing },
+  event: { type: 'membership.changed', membership },
 });
 /** The event with which the tree learns of a newly published payload. */
-export const sentOn = ({ version, lineBytes }: Standing, fingerprint: string) => ({
+export const sentOn = ({ version, lineBytes }: Membership, fingerprint: string) => ({
   to: 'tree',
   event: {
     type: 'payload.verified',
@@ -218,12 +218,12 @@ export const opened = (linkId: string, fingerprint: string, isKnown = false) => 
   to: 'tree',
   event: { type: 'link.opened', linkId, fingerprint, isKnown },
 });
-export const stored = (standing: Standing) => ({
+export const stored = (membership: Membership) => ({
   to: 'tree',
-  event: { type: 'payload.stored', claim: standing, lineBytes: standing.lineBytes },
+  event: { type: 'payload.stored', claim: membership, lineBytes: membership.lineBytes },
 });
 export const forgotten = { to: 'tree', event: { type: 'grove.left' } };
-export const lost = { to: 'applier', event: { type: 'standing.lost' } };
+export const lost = { to: 'applier', event: { type: 'membership.lost' } };
 export const close = (linkId: string, code: number, reason: string) => ({
   to: `peer.${linkId}`,
   event: { type: 'peer.close', code, reason },

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { initialContext } from '../../../machines/supervisor/supervisor-context.ts';
 import { base, take } from '../../../machines/supervisor/supervisor-setup.ts';
 import { leader } from '../../protocol/fixtures.ts';
-import { outsider, second, standingOf, third } from '../grove-fixtures.ts';
+import { membershipOf, outsider, second, third } from '../grove-fixtures.ts';
 import { begin, step, walk } from '../transition-rows.ts';
 import {
   accepted,
@@ -141,7 +141,7 @@ describe('a child that fails', () => {
     expect(rows).toEqual([
       forgiven,
       { stop: 'publisher' },
-      { spawn: 'publisher', input: { ownFingerprint: leader.fingerprint, standing: ledHere } },
+      { spawn: 'publisher', input: { ownFingerprint: leader.fingerprint, membership: ledHere } },
       refusedRow('p', 'internal', expect.stringContaining('publishing failed inside the node')),
       refusedRow('q', 'internal', expect.stringContaining('publishing failed inside the node')),
       { to: 'publisher', event: { type: 'member.heard', fingerprint: second, seq: 42 } },
@@ -253,7 +253,7 @@ describe('a dial loop that is replaced', () => {
     );
     const kept = [row(third, '10.0.0.3:1'), row(second, '10.0.0.9:1'), row(outsider, '10.0.0.7:1')];
     expect(replaced(saved)).toMatchObject([{ members, rows: kept }]);
-    const without = standingOf({ seq: 43 }, { members: members.filter((member) => member !== third) });
+    const without = membershipOf({ seq: 43 }, { members: members.filter((member) => member !== third) });
     const fewer = walk(pair, saved, applied(without, { membersRemoved: [third] }));
     expect(replaced(fewer)).toMatchObject([{ rows: kept }]);
   });

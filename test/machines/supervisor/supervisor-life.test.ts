@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ToDialLoop } from '../../../machines/dial/dial-events.ts';
 import { leader } from '../../protocol/fixtures.ts';
-import { operator, own, second, standingOf, third } from '../grove-fixtures.ts';
+import { membershipOf, operator, own, second, third } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import {
   accepted,
@@ -51,7 +51,7 @@ describe('founding', () => {
     expect([value, rows]).toEqual([
       'founding',
       [
-        { spawn: 'publisher', input: { ownFingerprint: own, standing: null } },
+        { spawn: 'publisher', input: { ownFingerprint: own, membership: null } },
         { to: 'publisher', event: found },
       ],
     ]);
@@ -59,20 +59,20 @@ describe('founding', () => {
 
   // g[verify membership.founding]
   it('ends in leading, with the new grove announced and the request answered', () => {
-    const standing = standingOf({ seq: 1 }, { role: 'leader', members: [own] });
+    const membership = membershipOf({ seq: 1 }, { role: 'leader', members: [own] });
     const { value, rows } = step(
       pair,
       founding,
-      published(standing, { requestId: 'f', membersAdded: [own] }),
+      published(membership, { requestId: 'f', membersAdded: [own] }),
     );
-    const { groveId, leaderFingerprint: leader_fp } = standing;
+    const { groveId, leaderFingerprint: leader_fp } = membership;
     expect(value).toEqual({ member: 'leading' });
     expect(rows).toEqual([
-      sentOn(standing, own),
+      sentOn(membership, own),
       { to: 'endpoint', event: { type: 'trust.set', members: [own], seq: 1 } },
-      stored(standing),
+      stored(membership),
       { to: 'dialLoop', event: { type: 'members.changed', members: [own], leads: true } },
-      { to: 'applier', event: { type: 'standing.changed', standing } },
+      { to: 'applier', event: { type: 'membership.changed', membership } },
       {
         emit: {
           type: 'grove.payload-applied',
@@ -212,7 +212,7 @@ describe('joining', () => {
   it('a leader that joins its own grove leads again, and counts the helping member as heard', () => {
     const { value, rows } = step(pair, reached, applied(ledHere));
     expect(value).toEqual({ member: 'leading' });
-    expect(rows).toContainEqual({ spawn: 'publisher', input: { ownFingerprint: own, standing: ledHere } });
+    expect(rows).toContainEqual({ spawn: 'publisher', input: { ownFingerprint: own, membership: ledHere } });
     const heard = { type: 'member.heard', fingerprint: second, seq: 42 };
     expect(rows).toContainEqual({ to: 'publisher', event: heard });
     expect(rows).toContainEqual({ emit: { type: 'grove.leader-state-recovered', seq: 42 } });
@@ -242,7 +242,7 @@ describe('leaving', () => {
       ],
     ]);
     expect(departed.snapshot.context).toMatchObject({
-      standing: null,
+      membership: null,
       revoked: false,
       revocationVoices: [],
       book: [],
@@ -279,11 +279,11 @@ describe('leaving', () => {
 describe('a payload that removes us', () => {
   // g[verify membership.revoked]
   it('closes every link and stops gossip; params and payload stay', () => {
-    const standing = standingOf({ seq: 43 });
+    const membership = membershipOf({ seq: 43 });
     const { value, rows, snapshot } = step(
       pair,
       linked,
-      applied(standing, { revokesUs: true, membersRemoved: [own] }),
+      applied(membership, { revokesUs: true, membersRemoved: [own] }),
     );
     expect([value, rows]).toEqual([
       'revoked',
@@ -295,10 +295,10 @@ describe('a payload that removes us', () => {
         trustLeader(43),
         dialLeader,
         lost,
-        heldStill(standing),
+        heldStill(membership),
       ],
     ]);
-    expect(snapshot.context).toMatchObject({ standing, revoked: true });
+    expect(snapshot.context).toMatchObject({ membership, revoked: true });
     expect(step(pair, revoked, leave).value).toBe('leaving');
   });
 });

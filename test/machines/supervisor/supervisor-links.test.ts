@@ -1,7 +1,7 @@
 /** The supervisor, its links and the payloads that pass between them. */
 import { describe, expect, it } from 'vitest';
 import { leader } from '../../protocol/fixtures.ts';
-import { outsider, own, second, standingOf, third } from '../grove-fixtures.ts';
+import { membershipOf, outsider, own, second, third } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import {
   accepted,
@@ -83,15 +83,15 @@ describe('a link', () => {
     const event = { type: 'link.dialled', linkId: '1', fingerprint: leader.fingerprint, address } as const;
     const met = step(pair, revoked, event);
     expect(met.rows.flatMap((row) => ('spawn' in row ? [row.spawn] : []))).toEqual(['peer.1']);
-    const standing = standingOf({ seq: 43 });
-    const back = step(pair, met.snapshot, applied(standing, { membersAdded: [own] }));
+    const membership = membershipOf({ seq: 43 });
+    const back = step(pair, met.snapshot, applied(membership, { membersAdded: [own] }));
     expect(back.value).toEqual({ member: { following: 'trusted' } });
-    expect(back.rows).toContainEqual(trust(standing.members, 43));
+    expect(back.rows).toContainEqual(trust(membership.members, 43));
     expect(back.rows).toContainEqual({
       to: 'dialLoop',
-      event: { type: 'members.changed', members: standing.members },
+      event: { type: 'members.changed', members: membership.members },
     });
-    const still = step(pair, met.snapshot, applied(standing, { revokesUs: true }));
+    const still = step(pair, met.snapshot, applied(membership, { revokesUs: true }));
     expect(still.value).toBe('revoked');
   });
 

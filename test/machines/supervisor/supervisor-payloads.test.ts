@@ -1,13 +1,13 @@
 /** The supervisor and payloads: forwarding, the consequences of a new payload, and events. */
 import { describe, expect, it } from 'vitest';
 import { leader } from '../../protocol/fixtures.ts';
-import { operator, second, standingOf } from '../grove-fixtures.ts';
+import { membershipOf, operator, second } from '../grove-fixtures.ts';
 import { step } from '../transition-rows.ts';
 import { applied, current, leadingLinked, linked, published, sentOn, stored } from './supervisor-cases.ts';
 import { pair } from './with-links.ts';
 
 const { members } = current;
-const next = standingOf({ seq: 43 });
+const next = membershipOf({ seq: 43 });
 
 const rejection = { type: 'payload.rejected', fingerprint: second, detail: 'x' } as const;
 
@@ -62,7 +62,7 @@ describe('a payload', () => {
     expect(rows).toEqual([
       sentOn(led, leader.fingerprint),
       stored(led),
-      { to: 'applier', event: { type: 'standing.changed', standing: led } },
+      { to: 'applier', event: { type: 'membership.changed', membership: led } },
       {
         emit: {
           type: 'grove.payload-applied',
@@ -97,7 +97,7 @@ describe('a payload', () => {
     expect(rows).toContainEqual({ emit: { type: 'grove.leader-state-recovered', seq: 43 } });
     expect(rows).toContainEqual({
       to: 'publisher',
-      event: { type: 'standing.changed', standing: { ...next, role: 'leader' } },
+      event: { type: 'membership.changed', membership: { ...next, role: 'leader' } },
     });
   });
 

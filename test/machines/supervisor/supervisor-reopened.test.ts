@@ -9,7 +9,7 @@ import { appRequest, pair } from './with-links.ts';
 
 const reopened: StoreReopened = {
   type: 'store.reopened',
-  standing: current,
+  membership: current,
   revoked: false,
   companions: [],
   book: [],
@@ -56,7 +56,7 @@ it.each([
 
 // g[verify healing.rejoin]
 it('an attempt to rejoin is dropped when the store has the grove again', () => {
-  const rejoining = walk(pair, healing, { ...reopened, standing: null, rejoinRoute });
+  const rejoining = walk(pair, healing, { ...reopened, membership: null, rejoinRoute });
   const again = walk(pair, rejoining, { type: 'store.reopen-due' });
   expect(step(pair, again, reopened).changes).toMatchObject({ join: null });
 });

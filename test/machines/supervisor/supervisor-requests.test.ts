@@ -187,7 +187,7 @@ describe('a join that fails', () => {
     const { rows } = step(pair, reached, ended);
     expect(rows.filter((row) => 'to' in row || 'emit' in row)).toEqual([
       { to: 'peer.9', event: { type: 'peer.close', code: 0, reason: 'the join was given up' } },
-      { to: 'applier', event: { type: 'standing.lost' } },
+      { to: 'applier', event: { type: 'membership.lost' } },
       forgotten,
       { emit: refusedWith('j', output.code, output.message) },
     ]);

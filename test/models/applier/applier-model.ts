@@ -48,7 +48,7 @@ function alphabet({
   const open = memory.queue.length + (memory.current === null ? 0 : 1);
   const may: Possible<ApplierMachine>[] = [
     possible('the clock moved', { type: 'clock.moved' }),
-    possible('the grove is lost', { type: 'standing.lost' }),
+    possible('the grove is lost', { type: 'membership.lost' }),
   ];
   if (open < waitingMax[reach]) {
     // Without a grove pinned, that of a foreign payload is as good as any, and so is any signature.
@@ -86,13 +86,13 @@ function alphabet({
   }
   const publishes = reach === 'walk' || /^a member( of| that|$)/.test(start.name);
   if (memory.held !== null && publishes) {
-    const { standing, seq } = offerOf('next');
+    const { membership, seq } = offerOf('next');
     // The store takes one payload at a time.
     const rises = seq > memory.held.seq && memory.current?.stage !== 'storing';
-    if (rises) may.push(possible('published next', { type: 'standing.changed', standing }));
+    if (rises) may.push(possible('published next', { type: 'membership.changed', membership }));
     // Late word names a payload that was stored earlier, and no node changes to the larger payload of a fork.
     if (memory.held.hash !== offerOf('larger').hash)
-      may.push(possible('late word', { type: 'standing.changed', standing: held }));
+      may.push(possible('late word', { type: 'membership.changed', membership: held }));
   }
   return [...may, ...answers(memory, surroundings, start.name)];
 }
@@ -119,7 +119,7 @@ function answers(
     // The store takes a higher number only, and the other payload of a fork.
     if (offered.seq > seq || isFork) {
       const more = { membersAdded: [], membersRemoved: [], paramsChanged: [] };
-      may.push(answer('stored', { type: 'payload.stored', standing: offered.standing, ...more }));
+      may.push(answer('stored', { type: 'payload.stored', membership: offered.membership, ...more }));
     }
   }
   if (mayAnswer(surroundings, 'keepAside')) {
@@ -146,17 +146,17 @@ function answers(
   return may;
 }
 
-const member = { ownFingerprint: own, standing: held, refused: [], strictTimestampWindow: true };
+const member = { ownFingerprint: own, membership: held, refused: [], strictTimestampWindow: true };
 
 export const applierModel: Model<ApplierMachine, ApplierMemory> = {
   machine: applierMachine,
   starts: Object.keys(casts).map((name) => ({
     name,
-    input: name === 'joining' ? { ...member, standing: null } : member,
+    input: name === 'joining' ? { ...member, membership: null } : member,
   })),
   alphabet,
   view: ({ context }) => ({
-    held: context.standing?.version ?? null,
+    held: context.membership?.version ?? null,
     joins: context.pin !== null,
     queue: context.queue.map(({ message, linkId, acceptedBy }) => {
       return { name: nameOf(message), parked: linkId === null, wanted: acceptedBy !== undefined };
@@ -173,7 +173,7 @@ export const applierModel: Model<ApplierMachine, ApplierMemory> = {
   }),
   matters: () => null,
   oracle: {
-    begin: ({ input }, { rows }) => beginApplier(input.standing, rows),
+    begin: ({ input }, { rows }) => beginApplier(input.membership, rows),
     judge: judgeApplier,
     view: ({ held, joins, queue, current, refused, parked, wish, forks, degraded }) => ({
       held,
@@ -216,8 +216,8 @@ export const applierModel: Model<ApplierMachine, ApplierMemory> = {
       mistake: 'late word takes the number in force back',
       machine: applierMachine.provide({
         actions: {
-          takeStanding: assign(({ event }) =>
-            event.type === 'standing.changed' ? { standing: event.standing } : {},
+          takeMembership: assign(({ event }) =>
+            event.type === 'membership.changed' ? { membership: event.membership } : {},
           ),
         },
       }),
@@ -258,7 +258,7 @@ export const applierModel: Model<ApplierMachine, ApplierMemory> = {
     {
       mistake: 'what was under way goes on when the grove is lost',
       machine: redefined(applierMachine, (root) => {
-        root.on['standing.lost'] = { actions: ['forgetGrove', 'cancelParked'] };
+        root.on['membership.lost'] = { actions: ['forgetGrove', 'cancelParked'] };
       }),
       complaint: /should (know|start)/,
     },

@@ -1,8 +1,8 @@
 /** Payloads that a member with version 42 of the example grove may receive, with the right verdict for each. */
 import type { CandidateVerified } from '../../../machines/applier/applier-actors.ts';
-import type { Standing } from '../../../machines/events.ts';
+import type { Membership } from '../../../machines/events.ts';
 import type { Json, VersionMessage } from '../../../src/protocol/types.ts';
-import { offer, own, standingOf } from '../../machines/grove-fixtures.ts';
+import { membershipOf, offer, own } from '../../machines/grove-fixtures.ts';
 import { example, fingerprints, noon, otherGroveId, stranger } from '../../protocol/fixtures.ts';
 
 export interface Offered {
@@ -12,7 +12,7 @@ export interface Offered {
   readonly message: VersionMessage;
   readonly verified: CandidateVerified;
   /** What the store holds after it accepted this payload. */
-  readonly standing: Standing;
+  readonly membership: Membership;
   /** The leader signed it. */
   readonly genuine: boolean;
   /** Why the payload is refused before its signature is verified; null when it is not. */
@@ -40,8 +40,8 @@ function offered(name: string, change: Change, truth: Truth = {}): Offered {
     hash: version.hash,
     message: candidate.message,
     verified,
-    standing: {
-      ...standingOf({ seq: version.seq }),
+    membership: {
+      ...membershipOf({ seq: version.seq }),
       version,
       signature: candidate.message.signature,
       members,
@@ -60,7 +60,7 @@ const greeting = (value: string): Change => ({
   params: [{ name: 'greeting', kind: 'text', value }] as unknown as Json,
 });
 const forks = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((value) => offered('fork', greeting(value)));
-const held = standingOf();
+const held = membershipOf();
 
 function fork(name: string, fits: (hash: string) => boolean): Offered {
   const found = forks.find(({ hash }) => fits(hash));

@@ -3,7 +3,7 @@
  * one candidate at a time; verified, then sent on, then stored, then said; and every candidate answered once.
  */
 import type { EventFrom } from 'xstate';
-import type { Standing } from '../../../machines/events.ts';
+import type { Membership } from '../../../machines/events.ts';
 import type { applierMachine } from '../../../machines/index.ts';
 import type { Offer } from '../../../src/protocol/gossip/broadcast-tree.ts';
 import type { VersionId } from '../../../src/protocol/types.ts';
@@ -56,8 +56,8 @@ interface Expectation {
   readonly starts: readonly string[];
 }
 
-export function beginApplier(standing: Standing | null, rows: readonly Row[]): ApplierMemory {
-  const memory = { ...empty, held: standing?.version ?? null, reads: true };
+export function beginApplier(membership: Membership | null, rows: readonly Row[]): ApplierMemory {
+  const memory = { ...empty, held: membership?.version ?? null, reads: true };
   compare({ memory, says: [], starts: ['read'] }, rows);
   return memory;
 }
@@ -110,11 +110,11 @@ function happens(expected: Expectation, { event, rows }: Happening<ApplierEvent>
       const waiting = { name: nameOf(event.message), parked: false, wanted: false, isReceiptReported: false };
       return knows(expected, { queue: [...memory.queue, waiting] });
     }
-    case 'standing.changed':
-      return publishes(expected, event.standing.version);
+    case 'membership.changed':
+      return publishes(expected, event.membership.version);
     case 'join.began':
       return knows(expected, { joins: true, held: null });
-    case 'standing.lost': {
+    case 'membership.lost': {
       const isWanted = [current, ...memory.queue].some((one) => one?.wanted === true) || memory.wish !== null;
       return { ...expected, memory: empty, says: isWanted ? ['settled refused'] : [] };
     }
@@ -132,7 +132,7 @@ function happens(expected: Expectation, { event, rows }: Happening<ApplierEvent>
     case 'candidate.verified':
       return stage === 'verifying' ? judged(expected, event.now, event.floorSeq) : expected;
     case 'payload.stored':
-      return stage === 'storing' ? stored(expected, event.standing.version) : expected;
+      return stage === 'storing' ? stored(expected, event.membership.version) : expected;
     case 'store.failed': {
       if (stage !== 'storing' || current === null) return expected;
       // The payload's receipt is reported at its first failure or when it is stored.
@@ -399,7 +399,7 @@ function wordOf(said: { readonly type: string }): string {
     case 'payload.verified':
       return `verified ${nameOfHash((event.offer as Offer).version.hash)}`;
     case 'payload.applied':
-      return `applied ${nameOfHash((event.standing as Standing).version.hash)}${event.isReceipt ? ', brought by a link' : ''}`;
+      return `applied ${nameOfHash((event.membership as Membership).version.hash)}${event.isReceipt ? ', brought by a link' : ''}`;
     case 'payload.received':
       return `received ${event.seq}`;
     case 'jump.settled':

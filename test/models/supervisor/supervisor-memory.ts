@@ -1,6 +1,6 @@
 /** What the supervisor's oracle remembers between two events, and the types that the files of this model share. */
 import type { EventFrom } from 'xstate';
-import type { Standing } from '../../../machines/events.ts';
+import type { Membership } from '../../../machines/events.ts';
 import type { Pair } from '../../machines/supervisor/with-links.ts';
 import type { Happening } from '../model.ts';
 
@@ -43,8 +43,8 @@ export interface SupervisorMemory {
   /** Null while the daemon has added none. */
   readonly daemonActor: DaemonActor | null;
   readonly life: Life;
-  readonly standing:
-    | (Pick<Standing, 'members' | 'role' | 'leaderFingerprint'> & { readonly seq: number })
+  readonly membership:
+    | (Pick<Membership, 'members' | 'role' | 'leaderFingerprint'> & { readonly seq: number })
     | null;
   readonly revoked: boolean;
   /** Requests that are not answered yet. */

@@ -1,6 +1,6 @@
 /** What the supervisor tells links, tree, endpoint and publisher: `gossip.revocation`, `membership.trust`, `leader.recovery`. */
 
-import type { Standing } from '../../../machines/events.ts';
+import type { Membership } from '../../../machines/events.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, to } from '../model.ts';
 import type { Step, SupervisorMemory } from './supervisor-memory.ts';
@@ -16,9 +16,9 @@ export function judgeMessages(before: SupervisorMemory, next: SupervisorMemory, 
   if (event.type === 'payload.applied' || event.type === 'payload.published')
     judgeRevocation(before, next, event, rows);
   if (event.type === 'payload.applied' && before.life === 'leading' && next.life === 'leading') {
-    const sent = to(rows, 'publisher') as readonly { readonly standing?: Standing }[];
+    const sent = to(rows, 'publisher') as readonly { readonly membership?: Membership }[];
     demand(
-      sent.some(({ standing }) => standing?.version.seq === event.standing.version.seq),
+      sent.some(({ membership }) => membership?.version.seq === event.membership.version.seq),
       'a leader that takes a payload from a member publishes on top of it',
     );
   }
@@ -50,10 +50,17 @@ type Said = { readonly type: string; readonly linkId?: string };
 function judgeRevocation(
   before: SupervisorMemory,
   next: SupervisorMemory,
-  { membersRemoved, standing }: { readonly membersRemoved: readonly string[]; readonly standing: Standing },
+  {
+    membersRemoved,
+    membership,
+  }: { readonly membersRemoved: readonly string[]; readonly membership: Membership },
   rows: readonly Row[],
 ): void {
-  if (next.standing?.seq !== standing.version.seq || next.revoked || next.standing === before.standing)
+  if (
+    next.membership?.seq !== membership.version.seq ||
+    next.revoked ||
+    next.membership === before.membership
+  )
     return;
   const order = rows.flatMap((row) => ('to' in row ? [`${row.to} ${(row.event as Said).type}`] : []));
   const gate = order.indexOf('endpoint trust.set');
@@ -88,7 +95,7 @@ function dueToTree(
   const isLeft =
     ['outside', 'failed', 'healing'].includes(next.life) &&
     ['joining', 'leaving'].includes(before.life) &&
-    next.standing === null;
+    next.membership === null;
   return [
     ...opened.map((id) => `link.opened ${id}`),
     ...gone.map((id) => `link.gone ${id}`),
@@ -105,7 +112,7 @@ function payloadsDue(
   switch (event.type) {
     case 'payload.published':
     case 'payload.applied': {
-      if (next.standing === before.standing || next.revoked) return [];
+      if (next.membership === before.membership || next.revoked) return [];
       const out = Object.entries(next.links).filter(([, { fingerprint }]) =>
         event.membersRemoved.includes(fingerprint),
       );

@@ -3,7 +3,7 @@
  * node's life goes on, that each request is answered once, that trust, links and actors follow the payload in force.
  */
 
-import type { Standing, TrustSet } from '../../../machines/events.ts';
+import type { Membership, TrustSet } from '../../../machines/events.ts';
 import type { PeerClosed } from '../../../machines/peer/peer-events.ts';
 import type { SupervisorInput } from '../../../machines/supervisor/supervisor-context.ts';
 import type { Row } from '../../machines/transition-rows.ts';
@@ -33,14 +33,14 @@ const reportersMin = 2;
 const services = ['applier', 'bookkeeper', 'dialLoop', 'endpoint', 'paramActuator', 'tree'];
 
 export function beginSupervisor(
-  { standing, revoked, beginsAgain = false }: SupervisorInput,
+  { membership, revoked, beginsAgain = false }: SupervisorInput,
   first: Omit<Step, 'event' | 'planned'>,
 ) {
-  const life = standing === null ? 'outside' : revoked ? 'revoked' : lifeOf(standing);
+  const life = membership === null ? 'outside' : revoked ? 'revoked' : lifeOf(membership);
   const memory: SupervisorMemory = {
     life,
-    standing: heldOf(standing),
-    revoked: standing !== null && revoked,
+    membership: heldOf(membership),
+    revoked: membership !== null && revoked,
     open: [],
     links: {},
     joinLink: null,
@@ -124,7 +124,7 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
       return { ...memory, degraded: false };
     case 'grove.departed':
       return life === 'leaving'
-        ? { ...memory, standing: null, revoked: false, reporters: [], degraded: false }
+        ? { ...memory, membership: null, revoked: false, reporters: [], degraded: false }
         : memory;
     case 'book.flushed':
       return { ...memory, flushed: life === 'stopping' };
@@ -137,7 +137,7 @@ function hear(memory: SupervisorMemory, { event, rows, after }: Step): Superviso
     case 'beginnings.forgiven':
       return { ...memory, beginnings: 0 };
     case 'store.reopened':
-      return { ...memory, standing: heldOf(event.standing), links: {}, reporters: [], degraded: false };
+      return { ...memory, membership: heldOf(event.membership), links: {}, reporters: [], degraded: false };
     case 'store.ahead':
       return writing.includes(life) ? { ...memory, life: 'healing' } : memory;
     case 'restart.forgiven':
@@ -171,9 +171,9 @@ function judgeBeginning(
 }
 
 /** A revoked node talks to its leader only. */
-function fellowsOf({ standing, revoked }: SupervisorMemory): readonly string[] {
-  if (standing === null) return [];
-  return revoked ? [standing.leaderFingerprint] : standing.members;
+function fellowsOf({ membership, revoked }: SupervisorMemory): readonly string[] {
+  if (membership === null) return [];
+  return revoked ? [membership.leaderFingerprint] : membership.members;
 }
 
 /** The link that the join reached is greeted, or closed if the join has ended meanwhile. */
@@ -236,14 +236,14 @@ function fails(memory: SupervisorMemory, event: SupervisorEvent, after: Step['af
 /** The payload that was stored is in force. */
 function holds(
   memory: SupervisorMemory,
-  event: Extract<SupervisorEvent, { standing: Standing }>,
+  event: Extract<SupervisorEvent, { membership: Membership }>,
 ): SupervisorMemory {
   const revoked = 'revokesUs' in event && event.revokesUs;
-  const goesOnLeading = memory.life === 'leading' && event.standing.role === 'leader';
+  const goesOnLeading = memory.life === 'leading' && event.membership.role === 'leader';
   const reporters = memory.reporters.filter(
-    (reporter) => revoked || (goesOnLeading && event.standing.members.includes(reporter)),
+    (reporter) => revoked || (goesOnLeading && event.membership.members.includes(reporter)),
   );
-  return { ...memory, standing: heldOf(event.standing), revoked, reporters };
+  return { ...memory, membership: heldOf(event.membership), revoked, reporters };
 }
 
 function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean {
@@ -253,20 +253,20 @@ function isTaken({ life }: SupervisorMemory, { type }: SupervisorEvent): boolean
 
 /** Who ends a link with `revoked` and speaks of a number that is news to us; without one only the leader counts. */
 function reportersAfter(memory: SupervisorMemory, event: PeerClosed): readonly string[] {
-  const { life, standing, reporters } = memory;
+  const { life, membership, reporters } = memory;
   if (!linkedLives.includes(life) || memory.revoked || event.by !== 'peer' || event.code !== 4)
     return reporters;
   const seq = /^seq=(\d+)$/.exec(event.reason)?.[1];
   const counts =
     seq === undefined
-      ? event.fingerprint === standing?.leaderFingerprint
-      : Number(seq) > (standing?.seq ?? 0);
+      ? event.fingerprint === membership?.leaderFingerprint
+      : Number(seq) > (membership?.seq ?? 0);
   const others = reporters.filter((reporter) => reporter !== event.fingerprint);
   return counts ? [...others, event.fingerprint].slice(-reportersMin) : reporters;
 }
 
-export function isSuspected({ life, reporters, standing }: SupervisorMemory): boolean {
-  const byLeader = reporters.includes(standing?.leaderFingerprint ?? '');
+export function isSuspected({ life, reporters, membership }: SupervisorMemory): boolean {
+  const byLeader = reporters.includes(membership?.leaderFingerprint ?? '');
   return life === 'following' && (reporters.length >= reportersMin || byLeader);
 }
 
@@ -316,7 +316,7 @@ function lifeAfter(before: SupervisorMemory, known: SupervisorMemory, { event }:
     case 'founding':
       return founded(event);
     case 'joining':
-      if (event.type === 'payload.applied') return lifeOf(event.standing);
+      if (event.type === 'payload.applied') return lifeOf(event.membership);
       return open.some((id) => id.startsWith('join')) ? life : 'outside';
     case 'following':
     case 'leading':
@@ -324,7 +324,7 @@ function lifeAfter(before: SupervisorMemory, known: SupervisorMemory, { event }:
       return event.type === 'leave' && open.includes(event.requestId) ? 'leaving' : life;
     case 'revoked':
       // A payload that lists the node again brings it back.
-      if (event.type === 'payload.applied' && !event.revokesUs) return lifeOf(event.standing);
+      if (event.type === 'payload.applied' && !event.revokesUs) return lifeOf(event.membership);
       return event.type === 'leave' ? 'leaving' : life;
     case 'leaving':
       return left(known, event);
@@ -357,14 +357,14 @@ function left(memory: SupervisorMemory, { type }: SupervisorEvent): Life {
   return stays ? storedLife(memory) : memory.life;
 }
 
-function storedLife({ standing, revoked }: SupervisorMemory): Life {
-  if (standing === null) return 'outside';
-  return revoked ? 'revoked' : standing.role === 'leader' ? 'leading' : 'following';
+function storedLife({ membership, revoked }: SupervisorMemory): Life {
+  if (membership === null) return 'outside';
+  return revoked ? 'revoked' : membership.role === 'leader' ? 'leading' : 'following';
 }
 
 /** What holds whenever the node is at rest. */
 function judgeAlways(
-  { life, standing, trusted, open, links }: SupervisorMemory,
+  { life, membership, trusted, open, links }: SupervisorMemory,
   { children }: Step['after'],
 ): void {
   if (life === 'stopped') return;
@@ -372,8 +372,8 @@ function judgeAlways(
   const ids = children.map(({ id }) => id);
   // A reread keeps the trust gate for its one step.
   if (life !== 'leaving' && life !== 'healing') {
-    const fetcher = life === 'revoked' && standing !== null ? [standing.leaderFingerprint] : [];
-    const members = member ? (standing?.members ?? []) : fetcher;
+    const fetcher = life === 'revoked' && membership !== null ? [membership.leaderFingerprint] : [];
+    const members = member ? (membership?.members ?? []) : fetcher;
     demand(trusted.join() === members.join(), `trusts ${trusted}, should trust ${members}`);
   }
   const isStill = ['stopping', 'failed', 'healing'].includes(life);
@@ -410,12 +410,12 @@ function trustIn(rows: readonly Row[]): readonly string[] | null {
   return sets.at(-1)?.members ?? null;
 }
 
-function heldOf(standing: Standing | null): SupervisorMemory['standing'] {
-  if (standing === null) return null;
-  const { members, role, leaderFingerprint, version } = standing;
+function heldOf(membership: Membership | null): SupervisorMemory['membership'] {
+  if (membership === null) return null;
+  const { members, role, leaderFingerprint, version } = membership;
   return { members, role, leaderFingerprint, seq: version.seq };
 }
 
-function lifeOf({ role }: Pick<Standing, 'role'>): Life {
+function lifeOf({ role }: Pick<Membership, 'role'>): Life {
   return role === 'leader' ? 'leading' : 'following';
 }

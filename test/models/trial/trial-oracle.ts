@@ -1,5 +1,5 @@
 /** What the leader may do with a trial, from the rules `trial.*`: which step it wants published, and what it tells operators. */
-import type { Publish, StandingTrial } from '../../../machines/events.ts';
+import type { MembershipTrial, Publish } from '../../../machines/events.ts';
 import type { ToTrial, TrialChanged, TrialInput } from '../../../src/deploy/trials/machine/trial-events.ts';
 import { demand, type Happening, to } from '../model.ts';
 import { labelOf, lives } from '../surroundings.ts';
@@ -22,7 +22,7 @@ interface Facts {
 
 export interface TrialMemory extends Facts {
   readonly seq: number;
-  readonly trial: StandingTrial | null;
+  readonly trial: MembershipTrial | null;
   /** The step that was requested and not withdrawn. */
   readonly requested: Step | null;
 }

@@ -20,7 +20,7 @@ export const [own, one, other, far] = signers.map(({ fingerprint }) => fingerpri
   string,
 ];
 export const everybody = [leader.fingerprint, own, one, other, far].sort();
-export const standing = {
+export const membership = {
   groveId,
   leaderFingerprint: leader.fingerprint,
   version: { seq: 7, hash: 'ab'.repeat(32) },
@@ -31,7 +31,7 @@ export const now = Date.UTC(2026, 4, 7, 12, 0, 0);
 export function reportOf(fingerprint: string, count: number): Report {
   const signer = [leader, ...signers].find((known) => known.fingerprint === fingerprint) ?? leader;
   const apps = { followed: 0, waiting: 0, failing: 0 };
-  const facts = { ...standing.version, lost: [], apps, problems: [] };
+  const facts = { ...membership.version, lost: [], apps, problems: [] };
   return signReport(facts, { groveId, at: '2026-05-07T12:00:00Z', count }, signer);
 }
 
@@ -70,8 +70,8 @@ export const numbersFrom = (
 };
 
 export const member = run(initialRelay({ fingerprint: own, known: ByFingerprint.of([]) }), {
-  type: 'standing.changed',
-  standing,
+  type: 'membership.changed',
+  membership,
 }).state;
 
 export function sent(outputs: readonly RelayOutput[]) {

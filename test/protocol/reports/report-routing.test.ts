@@ -17,6 +17,7 @@ import {
   greeted,
   leaderFrom,
   member,
+  membership,
   now,
   numbersFrom,
   one,
@@ -26,7 +27,6 @@ import {
   reportsFrom,
   run,
   sent,
-  standing,
 } from './relay-fixture.ts';
 
 // g[verify report.leader]
@@ -44,7 +44,13 @@ it('the leader sends new links the report of its last round, until the next roun
     return { type: 'report.made', report: reportOf(leader.fingerprint, count), now };
   };
   const alone = initialRelay({ fingerprint: leader.fingerprint, known: ByFingerprint.of([]) });
-  const flooded = run(alone, { type: 'standing.changed', standing }, greeted('a', one), made(10), made(20));
+  const flooded = run(
+    alone,
+    { type: 'membership.changed', membership },
+    greeted('a', one),
+    made(10),
+    made(20),
+  );
   const counts = ({ outputs }: Pick<typeof flooded, 'outputs'>) =>
     outputs.flatMap((output) =>
       output.do === 'send' ? [[output.linkId, ...output.message.entries.map(({ count }) => count)]] : [],
@@ -64,7 +70,7 @@ it('a leader that hears an unknown report of its own reports again, and keeps it
   const alone = initialRelay({ fingerprint: leader.fingerprint, known: ByFingerprint.of([]) });
   const linked = run(
     alone,
-    { type: 'standing.changed', standing },
+    { type: 'membership.changed', membership },
     { type: 'report.due' },
     greeted('a', one),
   );
@@ -76,8 +82,8 @@ it('a leader that hears an unknown report of its own reports again, and keeps it
 // g[verify report.leader]
 it('a node that is linked with a new leader passes on the report that came before the change', () => {
   const linked = run(member, greeted('a', one), greeted('b', other), reportsFrom('a', one)).state;
-  const next = { ...standing, leaderFingerprint: one, version: { ...standing.version, seq: 9 } };
-  const { state, outputs } = run(linked, { type: 'standing.changed', standing: next });
+  const next = { ...membership, leaderFingerprint: one, version: { ...membership.version, seq: 9 } };
+  const { state, outputs } = run(linked, { type: 'membership.changed', membership: next });
   expect([sent(outputs), state.rank]).toEqual([[['b', ['one']]], 1]);
 });
 
@@ -136,8 +142,8 @@ describe('reports of members', () => {
       leaderFrom('b', 2),
     );
     const holdings = [
-      { linkId: 'a', theirs: { seq: standing.version.seq - 1, hash: '' } },
-      { linkId: 'b', theirs: standing.version },
+      { linkId: 'a', theirs: { seq: membership.version.seq - 1, hash: '' } },
+      { linkId: 'b', theirs: membership.version },
     ];
     const { outputs } = run({ ...state, rank: 3 }, reportsFrom('b', far), { type: 'relay.due', holdings });
     expect(sent(outputs)).toEqual([['b', ['far']]]);
@@ -397,7 +403,7 @@ describe('a neighbour that does not confirm what it was handed', () => {
       rank: 0,
     };
     const own: RelayEvent = { type: 'report.made', report: reportOf(leader.fingerprint, 10), now };
-    const begun = run(leads, { type: 'standing.changed', standing }, greeted('a', one), own);
+    const begun = run(leads, { type: 'membership.changed', membership }, greeted('a', one), own);
     const asked = { asks: 10, now: now + 400 };
     const { state, outputs } = run(begun.state, numbersFrom('a', asked), numbersFrom('a', asked));
     expect(outputs).toEqual([{ do: 'wait', timer: 'telling', ms: relayTimes.answerRest - 400 }]);
@@ -414,8 +420,8 @@ describe('a neighbour that does not confirm what it was handed', () => {
 it('a member that becomes the leader while reports wait for a way confirms the next batch', () => {
   const waiting = run(member, greeted('a', one), reportsFrom('a', far), { type: 'relay.due' }).state;
   const leading = run(waiting, {
-    type: 'standing.changed',
-    standing: { ...standing, leaderFingerprint: own },
+    type: 'membership.changed',
+    membership: { ...membership, leaderFingerprint: own },
   });
   const { outputs } = run(leading.state, numbersFrom('a', { batch: 1 }), { type: 'relay.due' });
   expect(outputs).toContainEqual(

@@ -1,18 +1,18 @@
 /** How a node judges a hello: accept, abort, or close the connection. */
 import { describe, expect, it } from 'vitest';
-import { type HelloMessage, judgeHello, nilUuid, type OurStanding } from '../../../src/protocol/index.ts';
+import { type HelloMessage, judgeHello, nilUuid, type OurMembership } from '../../../src/protocol/index.ts';
 import { exampleHello, fingerprints, groveId, leader, otherGroveId } from '../fixtures.ts';
 
 const [theirFp = '', ourFp = ''] = fingerprints;
 
-const standing = (change: Partial<OurStanding> = {}): OurStanding => ({
+const membership = (change: Partial<OurMembership> = {}): OurMembership => ({
   fingerprint: ourFp,
   leaderFingerprint: leader.fingerprint,
   groveId,
   ...change,
 });
-const judge = (hello: Partial<HelloMessage>, ours: Partial<OurStanding> = {}, fingerprint = theirFp) =>
-  judgeHello(standing(ours), fingerprint, exampleHello(hello), { our_seq: 0 });
+const judge = (hello: Partial<HelloMessage>, ours: Partial<OurMembership> = {}, fingerprint = theirFp) =>
+  judgeHello(membership(ours), fingerprint, exampleHello(hello), { our_seq: 0 });
 
 describe('judgeHello', () => {
   it('accepts a hello whatever payload it claims', () => {
@@ -39,7 +39,7 @@ describe('judgeHello', () => {
     const tooOld = { kind: 'too-old', reason: { other: 'unsupported_protocol_version' } };
     expect(judge({ protocol_version: 1 })).toEqual(tooOld);
     const { large: _large, ...small } = exampleHello();
-    expect(judgeHello(standing(), theirFp, small, { our_seq: 0 })).toEqual(tooOld);
+    expect(judgeHello(membership(), theirFp, small, { our_seq: 0 })).toEqual(tooOld);
   });
 
   // g[verify message.grove-mismatch]
@@ -52,7 +52,7 @@ describe('judgeHello', () => {
   // g[verify message.seq-regression]
   it('aborts when a hello claims an older payload than an earlier hello on the same link', () => {
     const again = (our_seq: number) =>
-      judgeHello(standing(), theirFp, exampleHello({ our_seq }), { our_seq: 42 });
+      judgeHello(membership(), theirFp, exampleHello({ our_seq }), { our_seq: 42 });
     expect(again(41)).toEqual({ kind: 'abort', reason: 'seq_regression' });
     expect([again(42), again(43)]).toMatchObject([{ kind: 'accept' }, { kind: 'accept' }]);
   });

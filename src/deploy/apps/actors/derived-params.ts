@@ -26,13 +26,13 @@ const cachedMax = 64;
 export function paramsDeriver(needs: Needs<'cache', 'verifier' | 'signer'>) {
   const { verifier, signer } = needs.ports;
   const byDigest = new Map<string, Chunks>();
-  return (report: Report, author: string, standing: RelayState['standing']): Report => {
+  return (report: Report, author: string, membership: RelayState['membership']): Report => {
     const field = derivedField(report);
-    if (field === null || standing?.leaderFingerprint !== signer.fingerprint) return report;
+    if (field === null || membership?.leaderFingerprint !== signer.fingerprint) return report;
     const [digest, mask] = field;
     const known = byDigest.get(digest);
     if (known !== undefined) return withChunks(report, known);
-    const current = needs.cache.get(standing.version);
+    const current = needs.cache.get(membership.version);
     const definitions = current === null ? [] : [...assignedApps(current.payload, author)];
     const assigned = definitions.flatMap(([param, text]) => {
       const [app, definition] = [appOfParam(param), verifier.unverified(text)];

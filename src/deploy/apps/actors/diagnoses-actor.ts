@@ -61,8 +61,8 @@ export function diagnosesActor(needs: DiagnoseNeeds & Needs<'diagnoses' | 'links
       }
 
       function isExpected({ linkId, message }: DiagnosisHeard): boolean {
-        const { standing, revoked } = noticesOf(system).supervisor;
-        if (standing === null || revoked || message.route[0] !== standing.leaderFingerprint) return false;
+        const { membership, revoked } = noticesOf(system).supervisor;
+        if (membership === null || revoked || message.route[0] !== membership.leaderFingerprint) return false;
         const sender = neighbourOf(message, -1);
         if (sender === undefined || sender !== links.get(linkId)?.fingerprint) return false;
         const last = exchanges.get(exchangeKey(message))?.last;

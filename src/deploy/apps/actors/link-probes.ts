@@ -23,7 +23,7 @@ import type { AppFailure, LinkTarget, ProbeDirection } from '../rules/index.ts';
 type Cancel = () => void;
 type Place = Pick<LinkTarget, 'fingerprint' | 'address'>;
 /** The state of the reports, which knows the linked peers and the leader. Absent while its actor is replaced. */
-type Neighbours = Pick<RelayState, 'standing' | 'links'> | undefined;
+type Neighbours = Pick<RelayState, 'membership' | 'links'> | undefined;
 /** The result of asking peers to dial this node. `unreached`: at least one peer tried, and all failed. */
 type DialBack = 'reached' | 'unreached' | 'unanswered';
 
@@ -214,7 +214,7 @@ export class LinkProbes {
     const inbox = inboxOf(asker);
     const timer = inbox.timer(this.#ports.clock, 'dial-back.due');
     const weightOf = ({ fingerprint, direction }: Link) =>
-      fingerprint === near?.standing?.leaderFingerprint ? 2 : Number(direction === 'inbound');
+      fingerprint === near?.membership?.leaderFingerprint ? 2 : Number(direction === 'inbound');
     const peers = this.#open(near)
       .toSorted((left, right) => weightOf(right) - weightOf(left))
       .slice(0, peersAskedMax);

@@ -31,7 +31,8 @@ export async function diagnoseMember(
   app: string,
 ): Promise<Result<Diagnosis, Refusal>> {
   const { system, clock, ownFingerprint } = parts;
-  if (system.standing?.role === 'follower') return refusalOf('not-leader', system.standing.leaderFingerprint);
+  if (system.membership?.role === 'follower')
+    return refusalOf('not-leader', system.membership.leaderFingerprint);
   await awaitFirstReports(parts);
   const members = verdictsOf(system, clock)?.members ?? [];
   const member = members.find(({ fp }) => fp === fingerprint);
@@ -70,7 +71,7 @@ export async function diagnoseMember(
 /** A member forgets its failure when the trial is aborted. The leader shows that failure until the next version. */
 function outputOfAbort({ store, system }: DeployView, fingerprint: string, app: string): string {
   const abort = trialMachineOf(system.supervisor.system)?.context.lastAbort;
-  if (!abort || abort.seq !== system.standing?.version.seq) return '';
+  if (!abort || abort.seq !== system.membership?.version.seq) return '';
   const reason = store
     .note(trialsNote)
     ?.reasons?.find((one) => one.trial === abort.id && one.fingerprint === fingerprint && one.app === app);

@@ -65,7 +65,7 @@ export function collectBlocks(
 ): void {
   // A node that is healing does not know its version, and an upgrade may go back to an earlier one.
   if (
-    life.standing === null ||
+    life.membership === null ||
     life.rejoinRoute != null ||
     store.care.condition().damage !== null ||
     blocks.isPinned()
@@ -97,6 +97,6 @@ export function collectBlocks(
   free(excessBytes);
 }
 
-export function leadsOrStandsBy({ standing, ownFingerprint }: LifeNotice): boolean {
-  return standing?.role === 'leader' || standing?.succession?.standby.includes(ownFingerprint) === true;
+export function leadsOrStandsBy({ membership, ownFingerprint }: LifeNotice): boolean {
+  return membership?.role === 'leader' || membership?.succession?.standby.includes(ownFingerprint) === true;
 }

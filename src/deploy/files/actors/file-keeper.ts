@@ -30,11 +30,11 @@ export function fileKeeperActor(needs: KeeperNeeds) {
     let named: { readonly hash: string; readonly sources: readonly AppSource[] } | null = null;
 
     const namedNow = (): readonly AppSource[] => {
-      const { standing, revoked } = noticesOf(system).supervisor;
-      if (standing === null || revoked) return [];
-      const { hash } = standing.version;
+      const { membership, revoked } = noticesOf(system).supervisor;
+      if (membership === null || revoked) return [];
+      const { hash } = membership.version;
       if (named?.hash === hash) return named.sources;
-      const payload = cache.get(standing.version)?.payload;
+      const payload = cache.get(membership.version)?.payload;
       named =
         payload === undefined ? null : { hash, sources: namedSources(payload).slice(0, namedSourcesMax) };
       return named?.sources ?? [];

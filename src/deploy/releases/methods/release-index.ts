@@ -52,7 +52,7 @@ const indexes = new WeakMap<DeployStore, { readonly key: string; readonly index:
 
 // i[impl release.name]
 export async function releaseIndex({ store, system, clock }: DeployView): Promise<ReleaseIndex> {
-  const [key, last] = [system.standing?.version.hash ?? '', indexes.get(store)];
+  const [key, last] = [system.membership?.version.hash ?? '', indexes.get(store)];
   if (last?.key === key) return last.index;
   // The newest event may still wait to be written with others.
   system.events.flush();

@@ -40,17 +40,17 @@ function judgeMembers(
 ): GroveVerdicts | null {
   const { supervisor, reporter } = node;
   const notices = noticesOf(supervisor.system);
-  const { standing, degraded, ownFingerprint } = notices.supervisor;
-  const current = standing === null ? null : node.cache.get(standing.version);
-  if (standing === null || current === null) return null;
+  const { membership, degraded, ownFingerprint } = notices.supervisor;
+  const current = membership === null ? null : node.cache.get(membership.version);
+  if (membership === null || current === null) return null;
   const { versions, startedMs, newTerm } = reporter;
   const nowMs = clock.monotonicMs();
-  const newest = versions.findLast(({ hash }) => hash === standing.version.hash) ?? {
-    ...standing.version,
+  const newest = versions.findLast(({ hash }) => hash === membership.version.hash) ?? {
+    ...membership.version,
     publishedMs: nowMs,
     changed: [],
   };
-  const { details, ...facts } = reporter.account(standing.version, degraded !== null);
+  const { details, ...facts } = reporter.account(membership.version, degraded !== null);
   return judgeGrove({
     ownFingerprint,
     payload: current.payload,
@@ -64,7 +64,7 @@ function judgeMembers(
       return { seenMs, hasJoined: addresses.length > 0 || lastConnectedAt !== null };
     },
     conflicts: details.conflicts,
-    ...(standing.role === 'leader' && { dismissedLosses: reporter.dismissedLosses() }),
+    ...(membership.role === 'leader' && { dismissedLosses: reporter.dismissedLosses() }),
     startedMs,
     newLeaderMs: newTerm?.sinceMs ?? null,
     nowMs,

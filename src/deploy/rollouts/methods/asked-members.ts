@@ -110,8 +110,8 @@ async function membersWithApp(
   parts: DeployView,
   scope: RetryScope,
 ): Promise<Result<readonly JudgedMember[], Refusal>> {
-  const { standing } = parts.system;
-  if (standing?.role === 'follower') return refusalOf('not-leader', standing.leaderFingerprint);
+  const { membership } = parts.system;
+  if (membership?.role === 'follower') return refusalOf('not-leader', membership.leaderFingerprint);
   await awaitFirstReports(parts);
   return { ok: true, value: membersOf(parts, scope, (member) => mayHaveApp(member, scope.app)) };
 }

@@ -1,5 +1,5 @@
 /** The sentences that `status` and the page begin with: of the whole grove on the leader, and of itself on a member. */
-import type { Standing } from '../../../../machines/events.ts';
+import type { Membership } from '../../../../machines/events.ts';
 import { futurePayload } from '../../../operator/future-payload.ts';
 import { connectedPeers, knownLinks, knownReports, stateOf } from '../../../operator/grove-view.ts';
 import {
@@ -107,13 +107,13 @@ function stepsOf({ next, actions = [] }: NextSteps): NextSteps {
 /** A node that does not lead. `say` gives the text for a time of the monotonic clock. */
 export interface MemberScene {
   readonly parts: DeployView;
-  readonly standing: Standing;
+  readonly membership: Membership;
   readonly say: (atMs: number) => string;
 }
 
 // g[impl report.removed]
 /** Before anything about versions: the newest version that a removed node has is no news about the grove. */
-export function removalSentence({ parts, standing, say: moment }: MemberScene): RolloutSentence | null {
+export function removalSentence({ parts, membership, say: moment }: MemberScene): RolloutSentence | null {
   const state = stateOf(parts);
   if (state === 'suspected-revoked') {
     return badSentence(
@@ -122,7 +122,7 @@ export function removalSentence({ parts, standing, say: moment }: MemberScene): 
     );
   }
   if (state !== 'revoked') return null;
-  const agoMs = parts.clock.now() - (parseTimestamp(standing.createdAt) ?? 0);
+  const agoMs = parts.clock.now() - (parseTimestamp(membership.createdAt) ?? 0);
   return badSentence(
     `Revoked since ${moment(parts.clock.monotonicMs() - agoMs)}.`,
     'when that was a mistake, have it invited again on the leader: it then comes back by itself',
@@ -131,8 +131,8 @@ export function removalSentence({ parts, standing, say: moment }: MemberScene): 
 
 // g[impl report.own-standing]
 /** Why the payload of this node may not be the leader's; null when nothing speaks against it. */
-export function doubtSentence({ parts, standing, say: moment }: MemberScene): RolloutSentence | null {
-  const { leaderFingerprint: leader, version } = standing;
+export function doubtSentence({ parts, membership, say: moment }: MemberScene): RolloutSentence | null {
+  const { leaderFingerprint: leader, version } = membership;
   const waiting = futurePayload(parts);
   if (waiting !== null && waiting.seq > version.seq) {
     return badSentence(
@@ -177,14 +177,14 @@ export function doubtSentence({ parts, standing, say: moment }: MemberScene): Ro
 }
 
 /** How a member stands that has the leader's payload, as far as it knows. */
-export function ownSentence({ parts, standing }: MemberScene, own: MemberStatus): RolloutSentence {
+export function ownSentence({ parts, membership }: MemberScene, own: MemberStatus): RolloutSentence {
   if (own.state !== 'up-to-date') {
     const hasVerb = own.text_form === 'verb' || own.text_form === 'deed';
     const text = `This node${hasVerb ? '' : ':'} ${own.text}.`;
     return { text, ...stepsOf(own), mood: own.next === null ? 'working' : 'bad', fingerprint: null };
   }
   const now = parts.clock.monotonicMs();
-  const ago = spanText(now - (leaderHeardMs(parts, standing.leaderFingerprint) ?? now));
+  const ago = spanText(now - (leaderHeardMs(parts, membership.leaderFingerprint) ?? now));
   return {
     text: `Up to date; heard from the leader ${ago} ago.`,
     next: null,

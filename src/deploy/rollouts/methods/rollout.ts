@@ -93,15 +93,15 @@ interface Scene extends MemberScene {
 /** Null outside a grove. */
 function sceneOf(parts: DeployView, timeZone?: string, failedParams: readonly string[] = []): Scene | null {
   const { system, clock } = parts;
-  const { standing } = system.supervisor.getSnapshot().context;
+  const { membership } = system.supervisor.getSnapshot().context;
   const verdicts = verdictsOf(system, clock);
-  if (standing === null || verdicts === null) return null;
+  if (membership === null || verdicts === null) return null;
   const nowMs = clock.monotonicMs();
   const offsetMs = system.reporter.wallOffsetMs;
   const payload = currentPayload(parts);
   return {
     parts,
-    standing,
+    membership,
     verdicts,
     groups: groupsByMember(payload?.groups),
     trialMembers: new Set(payload?.trial?.members),
@@ -119,11 +119,11 @@ function sceneOf(parts: DeployView, timeZone?: string, failedParams: readonly st
 
 /** Why a node that does not lead may judge by another payload than the leader's. */
 function doubtOf(scene: Scene): RolloutSentence | null {
-  return scene.standing.role === 'leader' ? null : (removalSentence(scene) ?? doubtSentence(scene));
+  return scene.membership.role === 'leader' ? null : (removalSentence(scene) ?? doubtSentence(scene));
 }
 
 function inWords(scene: Scene, members: readonly JudgedMember[], isInDoubt: boolean): MemberStatus[] {
-  const leads = scene.standing.role === 'leader';
+  const leads = scene.membership.role === 'leader';
   return members.map((member) =>
     leads ? memberStatusOf(scene, member) : asMemberSees(scene, member, isInDoubt),
   );
@@ -141,7 +141,7 @@ export function statusesOf(parts: DeployView, fingerprints: ReadonlySet<string>)
 }
 
 export function rolloutCountsOf(parts: DeployView): RolloutCounts | null {
-  if (parts.system.supervisor.getSnapshot().context.standing?.role !== 'leader') return null;
+  if (parts.system.supervisor.getSnapshot().context.membership?.role !== 'leader') return null;
   const scene = sceneOf(parts);
   if (scene === null) return null;
   const { members, wanted, isThrough } = scene.verdicts;
@@ -160,7 +160,7 @@ export function rolloutCountsOf(parts: DeployView): RolloutCounts | null {
   };
 }
 
-function trialOf({ parts, standing: { trial } }: Scene): Pick<Rollout, 'trial'> {
+function trialOf({ parts, membership: { trial } }: Scene): Pick<Rollout, 'trial'> {
   const progress = runningTrialSummary(parts);
   return trial === undefined || progress === null ? {} : { trial: { id: trial.id, state: progress.state } };
 }
@@ -171,7 +171,7 @@ export function rolloutOf(parts: DeployView, timeZone?: string, failedParams?: r
   if (failed === null) return judgeRollout(parts, timeZone, failedParams);
   const { brief: _brief, ...known } = whenStoreFails(
     () => judgeRollout(parts, timeZone, failedParams),
-    () => ({ ...outside, is_member: parts.system.standing !== null }),
+    () => ({ ...outside, is_member: parts.system.membership !== null }),
   );
   return { ...known, sentences: [{ text: `${failed.title}.`, next: null, mood: 'bad', fingerprint: null }] };
 }
@@ -179,8 +179,8 @@ export function rolloutOf(parts: DeployView, timeZone?: string, failedParams?: r
 function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: readonly string[]): Rollout {
   const scene = sceneOf(parts, timeZone, failedParams);
   if (scene === null) return outside;
-  const { standing, verdicts } = scene;
-  const leads = standing.role === 'leader';
+  const { membership, verdicts } = scene;
+  const leads = membership.role === 'leader';
   const doubt = doubtOf(scene);
   const current = inWords(scene, verdicts.members, doubt !== null);
   const members = [...current, ...revokedMembers(scene)];
@@ -191,7 +191,7 @@ function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: reado
       : own === undefined
         ? []
         : [ownSentence(scene, memberStatusOf(scene, own, { isHere: true }))];
-  const leaderSaid = knownReports(parts).known.get(standing.leaderFingerprint)?.report.seq ?? 0;
+  const leaderSaid = knownReports(parts).known.get(membership.leaderFingerprint)?.report.seq ?? 0;
   return {
     is_member: true,
     sentences: leads
@@ -201,8 +201,8 @@ function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: reado
         ]
       : [...ofItself, ...(doubt === null ? trialSentences(parts) : [])],
     ...briefOf(scene, current, members),
-    seq: leads ? standing.version.seq : Math.max(standing.version.seq, leaderSaid),
-    published_at: standing.createdAt,
+    seq: leads ? membership.version.seq : Math.max(membership.version.seq, leaderSaid),
+    published_at: membership.createdAt,
     is_through: verdicts.isThrough && doubt === null,
     is_complete: leads,
     up_to_date: current.filter(({ state }) => state === 'up-to-date').length,
@@ -213,7 +213,7 @@ function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: reado
 
 // g[impl report.shared-failures]
 function briefOf(
-  { parts, standing, payload, verdicts, failures: present, failedParams }: Scene,
+  { parts, membership, payload, verdicts, failures: present, failedParams }: Scene,
   current: readonly MemberStatus[],
   members: readonly MemberStatus[],
 ): Pick<Rollout, 'brief'> {
@@ -234,7 +234,7 @@ function briefOf(
   if (all.length === 0) return {};
   const ofTrial = trialSentences(parts, { omitsReason: aborting.length > 0 });
   const others = members.filter(({ is_in_failures }) => !is_in_failures);
-  const leads = standing.role === 'leader';
+  const leads = membership.role === 'leader';
   const sentences = leads
     ? [...leaderSentences(current, others, ofTrial), ...fileSentences(verdicts)]
     : [badSentence('This node is not up to date.', null), ...ofTrial];
@@ -289,7 +289,7 @@ function memberStatusOf(scene: Scene, member: JudgedMember, { isHere = false } =
   return {
     fingerprint,
     label,
-    is_leader: fingerprint === scene.standing.leaderFingerprint,
+    is_leader: fingerprint === scene.membership.leaderFingerprint,
     is_self: fingerprint === scene.parts.ownFingerprint,
     state,
     lost: lostAfter?.seq === newest.seq,
@@ -318,7 +318,7 @@ function memberStatusOf(scene: Scene, member: JudgedMember, { isHere = false } =
 function factsOf(scene: Scene, member: JudgedMember) {
   const { fp, evidence, verdict } = member;
   const { newest } = scene.verdicts.wanted;
-  const isInvitedHere = verdict.state === 'invited' && scene.standing.role === 'leader';
+  const isInvitedHere = verdict.state === 'invited' && scene.membership.role === 'leader';
   const sinceMs = isInvitedHere ? invitedMs(scene, fp) : verdict.sinceMs;
   const held = [evidence.heard?.report, evidence.link?.holds].filter((version) => version !== undefined);
   const seq = held.some(({ hash }) => hash === newest.hash)
@@ -338,7 +338,7 @@ function describedOf(
   const { heard, link } = member.evidence;
   const { state, cause } = member.verdict;
   const { newest, versions } = scene.verdicts.wanted;
-  const leads = scene.standing.role === 'leader';
+  const leads = scene.membership.role === 'leader';
   const askedMs = () => (versions.find((version) => seq === null || version.seq > seq) ?? newest).publishedMs;
   const current = heard?.report.hash === newest.hash ? troubles : [];
   return {
@@ -371,7 +371,7 @@ function describedOf(
 /** Adds the member's failures to those that the rollout shows by cause. False when it adds none. */
 function collectFailures(scene: Scene, member: JudgedMember, described: Described): boolean {
   const { isHere } = described;
-  const leads = scene.standing.role === 'leader';
+  const leads = scene.membership.role === 'leader';
   const failures =
     scene.payload && (leads ? !isHere : isHere)
       ? failuresOfMember(described, scene.payload, (trouble) =>
@@ -393,7 +393,7 @@ function optionalFields(
 ) {
   const { heard } = member.evidence;
   const { newest } = scene.verdicts.wanted;
-  const leads = scene.standing.role === 'leader';
+  const leads = scene.membership.role === 'leader';
   const groups = scene.groups.get(fingerprint);
   const outcome = outcomeOf(member, { wait: 'rollout', hash: newest.hash });
   return {
@@ -413,14 +413,14 @@ function optionalFields(
 
 /** The member's troubles in display order, the cause of each, and the likely cause of its loss or of its first trouble. */
 function blameOf(
-  { standing, verdicts: { wanted, members }, effectOf, failedParams }: Scene,
+  { membership, verdicts: { wanted, members }, effectOf, failedParams }: Scene,
   member: JudgedMember,
 ) {
   const {
     evidence: { heard },
     verdict: { state, cause, lostAfter },
   } = member;
-  const leads = standing.role === 'leader';
+  const leads = membership.role === 'leader';
   const isFailing = leads && state === 'failing' && cause !== 'lost-data';
   const reported = heard === null ? [] : detailsOf(heard.report).troubles;
   const withRevert = (found: LikelyCause, app?: string): LikelyCause => {
@@ -448,7 +448,7 @@ function reportedAppOf(
   trouble: AppTrouble | undefined,
 ): ReportedApp | null {
   const listed = listedApp(heard?.report, trouble?.app);
-  if (listed === undefined || scene.standing.role !== 'leader') return null;
+  if (listed === undefined || scene.membership.role !== 'leader') return null;
   const { reporter } = scene.parts.system;
   const isSealed = listed.hasOwnReason === true && !reporter.hasOpened(listed);
   if (isSealed) scene.opensLeft -= 1;
@@ -467,7 +467,7 @@ function lostOf(scene: Scene, member: JudgedMember, cause: LikelyCause | null): 
   const { fp, verdict } = member;
   if (verdict.lostAfter === null) return null;
   const { seq, changed } = cause ?? verdict.lostAfter;
-  const { id, since, asked } = scene.standing.trial ?? {};
+  const { id, since, asked } = scene.membership.trial ?? {};
   const isTrial = scene.trialMembers.has(fp) && [id, since, asked].includes(seq);
   // A version that meant nothing to the member is not even mentioned.
   if (cause === null && !isTrial && scene.effectOf(seq)?.changedFor(fp).length === 0) return null;

@@ -60,7 +60,7 @@ function siteOf({ system, clock, ownFingerprint }: Sources, { fp, verdict }: Jud
   // A report may have waited for days while the leader was off, so its own date counts unless that is impossible.
   // It cannot be older than the version that it names, nor than the pulse of a member that runs.
   const earliestMs = Math.max(
-    report.seq === system.standing?.version.seq ? Date.parse(system.standing.createdAt) : 0,
+    report.seq === system.membership?.version.seq ? Date.parse(system.membership.createdAt) : 0,
     verdict.state === 'off' || verdict.state === 'silent' ? 0 : heardMs - relayTimes.pulse,
   );
   const madeMs = saidMs < earliestMs - futureToleranceMs ? heardMs : Math.min(saidMs, heardMs);

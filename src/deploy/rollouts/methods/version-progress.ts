@@ -33,7 +33,7 @@ export async function progressOf(
     verdictsOf(system, clock),
     newestUpTo(seq)?.payload,
   ];
-  if (payload === null || verdicts === null || system.standing?.role !== 'leader') {
+  if (payload === null || verdicts === null || system.membership?.role !== 'leader') {
     const message = 'only the leader hears from every member: run this there';
     return { ok: false, reason: { code: 'requirements_invalid', message } };
   }

@@ -1,7 +1,12 @@
 /** The context of the trial's machine, and its steps: pure functions from context and event to changes and messages. */
 
 import type { ChildHappened, ChildNews, ChildStart } from '../../../../machines/child-events.ts';
-import type { Publish, PublishRefused, RequestWithdraw, StandingTrial } from '../../../../machines/events.ts';
+import type {
+  MembershipTrial,
+  Publish,
+  PublishRefused,
+  RequestWithdraw,
+} from '../../../../machines/events.ts';
 import { changing, type Step, sending } from '../../../../machines/step.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import { questionOf, type TrialJudgement } from '../../rules.ts';
@@ -18,7 +23,7 @@ import type {
 
 export interface TrialContext extends TrialInput {
   /** The trial that was in force when the machine started. */
-  readonly found?: StandingTrial | null;
+  readonly found?: MembershipTrial | null;
   /** The last judgement, kept after the trial ends. */
   readonly judgement: TrialJudgement | null;
   /** Why the trial is paused, or is being aborted. */
@@ -51,15 +56,15 @@ const afresh = { reason: null, bakeEndsMs: null, refusal: null } as const;
 /** The prefix of the ids of the machine's own requests. */
 const trialRequestPrefix = 'trial.';
 
-export function trialInput({ ownFingerprint, standing }: ChildStart): TrialInput {
-  return { ownFingerprint, seq: standing?.version.seq ?? 0, trial: standing?.trial ?? null };
+export function trialInput({ ownFingerprint, membership }: ChildStart): TrialInput {
+  return { ownFingerprint, seq: membership?.version.seq ?? 0, trial: membership?.trial ?? null };
 }
 
 /** The machine's event for the supervisor's news. A grove without a trial sends the machine nothing. */
 export function trialEventOf(news: ChildNews): SupervisorToTrial | null {
   if (news.type === 'publish.refused') return news.requestId.startsWith(trialRequestPrefix) ? news : null;
   if (news.type !== 'version.taken') return null;
-  const { trial = null, version } = news.taken.standing;
+  const { trial = null, version } = news.taken.membership;
   if (trial === null && news.before?.trial === undefined) return null;
   const own = news.taken.type === 'payload.published' ? news.taken : null;
   return {
@@ -234,7 +239,7 @@ export function withdraw(context: TrialContext, step: OwnStep): TrialStep {
   return sending({ type: 'request.withdraw', requestId: requestIdOf(trialOf(context), step) });
 }
 
-function requestIdOf({ id }: StandingTrial, step: OwnStep): string {
+function requestIdOf({ id }: MembershipTrial, step: OwnStep): string {
   return `${trialRequestPrefix}${id}.${step}`;
 }
 
@@ -246,7 +251,7 @@ function actorOf({ actor }: TrialChanged) {
   return actor === null ? {} : { actor };
 }
 
-export function trialOf({ trial }: { readonly trial: StandingTrial | null }): StandingTrial {
+export function trialOf({ trial }: { readonly trial: MembershipTrial | null }): MembershipTrial {
   if (trial === null) throw new Error('no trial runs');
   return trial;
 }

@@ -46,7 +46,7 @@ afterEach(() => grove.close());
 async function publish(value: string): Promise<number | undefined> {
   await leader.set('hail', value);
   grove.advance(30_000);
-  return leader.system.standing?.version.seq;
+  return leader.system.membership?.version.seq;
 }
 
 async function begin(change: Partial<AppDefinition>): Promise<void> {

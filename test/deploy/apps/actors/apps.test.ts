@@ -88,7 +88,7 @@ describe('a mapped param', () => {
       'grove.param-applied',
     ]);
     await publish('hail', 'mōrena');
-    const by = { kind: 'grove', id: leader.context.standing?.groveId, display: 'grove:4' };
+    const by = { kind: 'grove', id: leader.context.membership?.groveId, display: 'grove:4' };
     const newest = member.events.filter(({ actor }) => actor?.kind === 'grove');
     expect(newest.map(({ type, actor }) => [type, actor])).toEqual([
       ['ParamSet', by],
