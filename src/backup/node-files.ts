@@ -1,7 +1,7 @@
 /** The files of a data directory that a backup contains, and those that go with them. */
 import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import { addressFileName, keysFileName, listenEverywhereFileName } from '../operator/index.ts';
-import { isRecoveryFileName } from '../protocol/index.ts';
+import { isRecoveryKeyFileName } from '../protocol/index.ts';
 import { databaseFiles, recordFiles } from '../store/index.ts';
 import { fingerprintFileName, keyFileName } from '../transport/index.ts';
 
@@ -26,7 +26,7 @@ const smallFiles: readonly NodeFile[] = [
 
 /** `smallFiles`, and among these names the recovery keys that the node made and nobody has moved out. */
 export function smallFilesAmong(names: readonly string[]): readonly NodeFile[] {
-  const keys = names.filter(isRecoveryFileName).map((name) => ({ name, bytesMax: 4_096, modeMax: 0o600 }));
+  const keys = names.filter(isRecoveryKeyFileName).map((name) => ({ name, bytesMax: 4_096, modeMax: 0o600 }));
   return [...keys, ...smallFiles];
 }
 

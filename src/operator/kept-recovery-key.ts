@@ -8,12 +8,12 @@ import { dirname, join } from 'node:path';
 import { keyPlaceInHistory, recoveryKeyPlaceNote, storedKeyOrigin } from '../../actors/index.ts';
 import { createFileDurably, isCode, syncDirectory, writeReason } from '../files/index.ts';
 import {
-  recoveryFileName,
-  recoveryFileText,
+  recoveryKeyFileName,
+  recoveryKeyFileText,
   refuseWithSteps,
   run,
   say,
-  seedInRecoveryFile,
+  seedInRecoveryKeyFile,
   signerOfSeed,
   step,
 } from '../protocol/index.ts';
@@ -111,13 +111,13 @@ export function keptRecoveryKey(parts: NodeView): { readonly path: string; reado
 }
 
 function pathOf({ dataDir }: NodeView, { grove_id }: Payload): string | null {
-  return dataDir === undefined ? null : join(dataDir, recoveryFileName(grove_id));
+  return dataDir === undefined ? null : join(dataDir, recoveryKeyFileName(grove_id));
 }
 
 /** A file that the node may not read is as good as none, and must not break `status`. */
 function readSeed(path: string): string | null {
   try {
-    return seedInRecoveryFile(readFileSync(path, 'utf8'));
+    return seedInRecoveryKeyFile(readFileSync(path, 'utf8'));
   } catch (error) {
     if (isCode(error, 'ENOENT', 'EACCES')) return null;
     throw error;
@@ -126,6 +126,6 @@ function readSeed(path: string): string | null {
 
 function createSeed(path: string): string {
   const seed = randomBytes(32).toString('hex');
-  createFileDurably(path, Buffer.from(recoveryFileText(seed)), 0o600);
+  createFileDurably(path, Buffer.from(recoveryKeyFileText(seed)), 0o600);
   return seed;
 }

@@ -57,9 +57,11 @@ export async function recoveryFor(
 }
 
 async function readRecoveryKey(io: CommandContext['io'], file: string) {
-  const { recoveryFileRule, seedInRecoveryFile, signerOfSeed } = await import('../../protocol/index.ts');
-  const seed = seedInRecoveryFile(await readInput(io, file));
-  if (seed === null) throw usageError(`there is no recovery key in this file: ${recoveryFileRule}`);
+  const { recoveryKeyFileRule, seedInRecoveryKeyFile, signerOfSeed } = await import(
+    '../../protocol/index.ts'
+  );
+  const seed = seedInRecoveryKeyFile(await readInput(io, file));
+  if (seed === null) throw usageError(`there is no recovery key in this file: ${recoveryKeyFileRule}`);
   return signerOfSeed(seed);
 }
 
@@ -87,14 +89,14 @@ async function createRecoveryKey(
 ): Promise<void> {
   const { request, output, io } = context;
   const path = expandHome(file, io.env);
-  const { recoveryFileText, signerOfSeed } = await import('../../protocol/index.ts');
+  const { recoveryKeyFileText, signerOfSeed } = await import('../../protocol/index.ts');
   // The key that the node made for a standby or a hand-over.
   const { seed: kept } = await request('/grove/recovery-key/read');
   const seed = kept ?? randomBytes(32).toString('hex');
   // Writes the key file before the grove names the key. A named key without a file would be useless and can never be
   // replaced.
   try {
-    createFileDurably(path, Buffer.from(recoveryFileText(seed)), 0o600);
+    createFileDurably(path, Buffer.from(recoveryKeyFileText(seed)), 0o600);
   } catch (cause) {
     throw usageError(`the key cannot be written to ${path}: ${writeReason(cause)}`, { cause });
   }

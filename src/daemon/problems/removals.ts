@@ -2,7 +2,7 @@
 
 import { recoveryKeyPlaceNote, removedLeaderNote } from '../../../actors/index.ts';
 import { currentPayload, keptRecoveryKey, leadingKeys, type Problem } from '../../operator/index.ts';
-import { problemOf, recoveryFileName, shortFingerprint } from '../../protocol/index.ts';
+import { problemOf, recoveryKeyFileName, shortFingerprint } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 
 export function removalProblems(parts: ControlSources): readonly Problem[] {
@@ -30,7 +30,7 @@ function keyOnNode(parts: ControlSources, leads: boolean): readonly Problem[] {
   const { keeper } = place;
   const label = payload.members.find(({ fp }) => fp === keeper)?.label ?? shortFingerprint(keeper);
   const isMember = keeper !== parts.ownFingerprint && payload.members.some(({ fp }) => fp === keeper);
-  const file = recoveryFileName(payload.grove_id);
+  const file = recoveryKeyFileName(payload.grove_id);
   return [problemOf('recovery-key-on-node', { label, file, member: isMember ? keeper : null })];
 }
 

@@ -1,7 +1,7 @@
 /** The dialogs for a change of the leader, for standbys and for the recovery key. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { recoveryFileText, signerOfSeed } from '../../../protocol/index.ts';
+import { recoveryKeyFileText, signerOfSeed } from '../../../protocol/index.ts';
 import type { PeerStatus, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';
@@ -351,7 +351,7 @@ function SaveKeyDialog({ seed, isNew }: { readonly seed: string; readonly isNew:
           <button
             type="button"
             onClick={() => {
-              download(recoveryFileText(seed), 'grove.key', 'text/plain');
+              download(recoveryKeyFileText(seed), 'grove.key', 'text/plain');
               leftOver.current = isNew;
               setSaved(true);
             }}

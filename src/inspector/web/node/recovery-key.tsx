@@ -1,5 +1,10 @@
 /** The recovery key on the page: it is read and used in this browser, and no node ever gets it. */
-import { recoveryFileRule, seedInRecoveryFile, signerOfSeed, signRecovery } from '../../../protocol/index.ts';
+import {
+  recoveryKeyFileRule,
+  seedInRecoveryKeyFile,
+  signerOfSeed,
+  signRecovery,
+} from '../../../protocol/index.ts';
 import { status, succession } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
 import { useFileDrop } from '../parts/file-drop.ts';
@@ -59,15 +64,16 @@ export function RecoveryKeyField({ value, change }: RecoveryKeyFieldProps) {
  */
 function keyWordIn(text: string): string {
   return (
-    text.split(/\s+/).find((word) => seedInRecoveryFile(word) !== null) ?? (text.trim().slice(0, 80) || '?')
+    text.split(/\s+/).find((word) => seedInRecoveryKeyFile(word) !== null) ??
+    (text.trim().slice(0, 80) || '?')
   );
 }
 
 /** Null for a key that fits, and for an empty field. */
 export function recoveryProblem(text: string): string | null {
   if (text.trim() === '') return null;
-  const seed = seedInRecoveryFile(text);
-  if (seed === null) return `There is no recovery key in this: ${recoveryFileRule}.`;
+  const seed = seedInRecoveryKeyFile(text);
+  if (seed === null) return `There is no recovery key in this: ${recoveryKeyFileRule}.`;
   const known = succession.value?.recovery_key ?? null;
   return known === null || known === signerOfSeed(seed).publicKey
     ? null
@@ -77,7 +83,7 @@ export function recoveryProblem(text: string): string | null {
 // w[impl view.recovery-key]
 /** What the recovery key signs, as a param of the request; nothing for an empty field. */
 export function recoveryParams(text: string, leaderFingerprint: string) {
-  const seed = seedInRecoveryFile(text);
+  const seed = seedInRecoveryKeyFile(text);
   const known = status.value;
   if (seed === null || known?.is_member !== true) return {};
   const number = succession.value?.next_recovery ?? 0;

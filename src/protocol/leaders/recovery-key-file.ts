@@ -4,7 +4,7 @@ import { isHex } from '../encoding/hex.ts';
 const keyPrefix = 'grove-recovery:';
 
 /** `seed`: 64 hex digits. */
-export function recoveryFileText(seed: string): string {
+export function recoveryKeyFileText(seed: string): string {
   return [
     '# The recovery key of a grove. Whoever has it can make any member its leader, whatever happened to the one before:',
     '#   seedling-ctl take-over --recovery-key FILE',
@@ -15,20 +15,20 @@ export function recoveryFileText(seed: string): string {
 }
 
 /** The seed in such a text; null when there is none. Typed from paper it may have capitals, and blanks between its digits. */
-export function seedInRecoveryFile(text: string): string | null {
+export function seedInRecoveryKeyFile(text: string): string | null {
   const [, written = ''] = /grove-recovery:([0-9a-f\s-]*)/i.exec(text) ?? [];
   const [word = ''] = written.toLowerCase().trimStart().split(/\s/, 1);
   const seed = isHex(word, 32) ? word : written.toLowerCase().replace(/[\s-]/g, '');
   return isHex(seed, 32) ? seed : null;
 }
 
-export const recoveryFileRule = `a recovery key is a word that begins with ${keyPrefix}`;
+export const recoveryKeyFileRule = `a recovery key is a word that begins with ${keyPrefix}`;
 
 /** In the data directory of the node that made the key. The name has the grove in it, so that a node that changes groves neither loses a key nor uses one twice. */
-export function recoveryFileName(groveId: string): string {
+export function recoveryKeyFileName(groveId: string): string {
   return `recovery-${groveId}.key`;
 }
 
-export function isRecoveryFileName(name: string): boolean {
+export function isRecoveryKeyFileName(name: string): boolean {
   return /^recovery-[0-9a-f-]{36}\.key$/.test(name);
 }
