@@ -41,7 +41,7 @@ interface GroveEventShapes {
   'grove.store-degraded': { detail: string };
   /** Parts of the stored grove were damaged when the node started. `lost_seq`: a payload that members have to send again. */
   'grove.store-repaired': { parts: readonly string[]; seq: number; lost_seq: number | null };
-  /** The database was damaged, and was made anew from the node's record. */
+  /** The database was damaged, and was made anew from the node's recovery file. */
   'grove.store-healed': { detail: string };
   /** Writing works again. */
   'grove.store-recovered': Record<never, never>;

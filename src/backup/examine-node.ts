@@ -9,11 +9,11 @@ import {
   findDamage,
   isHealable,
   loadStore,
-  readRecord,
-  readRecords,
-  recordFiles,
+  type RecoveryFile,
+  readRecoveryCopies,
+  readRecoveryFile,
+  recoveryFileNames,
   refuseStaleLog,
-  type StoredRecord,
   StoreError,
 } from '../store/index.ts';
 import { DamagedKeyError, IdentityError, keyFileName, loadIdentityFile } from '../transport/index.ts';
@@ -24,7 +24,7 @@ export interface Examined {
   readonly damage: string | null;
   /** The node heals a damaged database at its next start. */
   readonly heals: boolean;
-  /** Paths of the damaged record files, and of the damaged key files that the record can restore. */
+  /** Paths of the damaged copies of the recovery file, and of the damaged key files that the recovery file can restore. */
   readonly damagedCopies: readonly string[];
   /** Why the write-ahead log must not be replayed, with the next step. Nothing else was examined then. */
   readonly staleLog?: string;
@@ -32,14 +32,14 @@ export interface Examined {
 
 /** Null where no node has run, and where the database cannot be opened for another reason than damage. */
 export function examineNode(directory: string): Examined | null {
-  const names = [...recordFiles, keyFileName, secretKeyFileName];
+  const names = [...recoveryFileNames, keyFileName, secretKeyFileName];
   dropPageCache(names.map((name) => join(directory, name)));
   try {
-    const { record, damagedCopies } = inDataDirectory(directory, names, () => readCopies(directory));
-    if (record === null && !existsSync(join(directory, databaseFileName))) return null;
+    const { recoveryFile, damagedCopies } = inDataDirectory(directory, names, () => readCopies(directory));
+    if (recoveryFile === null && !existsSync(join(directory, databaseFileName))) return null;
     loadStore();
     inDataDirectory(directory, databaseFiles, () => refuseStaleLog(directory));
-    return { damage: findDamage(directory), heals: isHealable(record?.node), damagedCopies };
+    return { damage: findDamage(directory), heals: isHealable(recoveryFile?.node), damagedCopies };
   } catch (error) {
     if (error instanceof StoreError && 'log' in error.details)
       return { damage: null, heals: false, damagedCopies: [], staleLog: error.message };
@@ -49,24 +49,24 @@ export function examineNode(directory: string): Examined | null {
 }
 
 function readCopies(directory: string) {
-  const record = readRecord(directory);
-  // A release without records has no copies to miss.
-  if (record === null) return { record, damagedCopies: [] };
-  const copies = readRecords(directory);
+  const recoveryFile = readRecoveryFile(directory);
+  // A release without recovery files has no copies to miss.
+  if (recoveryFile === null) return { recoveryFile, damagedCopies: [] };
+  const copies = readRecoveryCopies(directory);
   const names = [
-    ...recordFiles.filter((_, index) => copies[index] === null),
-    ...(isKeyWhole(directory, record) ? [] : [keyFileName]),
-    ...(isAppsKeyWhole(directory, record) ? [] : [secretKeyFileName]),
+    ...recoveryFileNames.filter((_, index) => copies[index] === null),
+    ...(isKeyWhole(directory, recoveryFile) ? [] : [keyFileName]),
+    ...(isAppsKeyWhole(directory, recoveryFile) ? [] : [secretKeyFileName]),
   ];
-  return { record, damagedCopies: names.map((name) => join(directory, name)) };
+  return { recoveryFile, damagedCopies: names.map((name) => join(directory, name)) };
 }
 
-function isAppsKeyWhole(directory: string, { machine }: StoredRecord): boolean {
+function isAppsKeyWhole(directory: string, { machine }: RecoveryFile): boolean {
   const found = readSecretKey(directory);
   return machine.appsKey === undefined || !found.ok || found.value?.toString('base64') === machine.appsKey;
 }
 
-function isKeyWhole(directory: string, { machine }: StoredRecord): boolean {
+function isKeyWhole(directory: string, { machine }: RecoveryFile): boolean {
   const path = join(directory, keyFileName);
   try {
     // Loading would create a missing key.

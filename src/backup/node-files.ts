@@ -2,7 +2,7 @@
 import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import { addressFileName, keysFileName, listenEverywhereFileName } from '../operator/index.ts';
 import { isRecoveryKeyFileName } from '../protocol/index.ts';
-import { databaseFiles, recordFiles } from '../store/index.ts';
+import { databaseFiles, recoveryFileNames } from '../store/index.ts';
 import { fingerprintFileName, keyFileName } from '../transport/index.ts';
 
 export const databaseFileName = 'grove.db';
@@ -33,7 +33,7 @@ export function smallFilesAmong(names: readonly string[]): readonly NodeFile[] {
 /** Files that would contradict a restored node if they stayed. SQLite would play an old log into the new database. */
 export const filesOfNode: readonly string[] = [
   ...databaseFiles,
-  ...recordFiles,
+  ...recoveryFileNames,
   ...smallFiles.map(({ name }) => name),
   fingerprintFileName,
   addressFileName,

@@ -39,9 +39,9 @@ import { isError } from '../protocol/index.ts';
 import {
   lockDirectory,
   type OpenStoreOptions,
-  readRecord,
-  recordFiles,
-  type StoredRecord,
+  type RecoveryFile,
+  readRecoveryFile,
+  recoveryFileNames,
   StoreError,
   withDatabaseCopy,
 } from '../store/index.ts';
@@ -120,17 +120,22 @@ async function putInPlace(
   const home = rethrown(() => homeIn(directory, node));
   rethrown(() => makeHome(home));
   // Only these are opened. Other files, and links, are moved or deleted.
-  const opened = ['lock.db', stageName, ...recordFiles].filter((name) => !isLink(join(directory, name)));
+  const opened = ['lock.db', stageName, ...recoveryFileNames].filter(
+    (name) => !isLink(join(directory, name)),
+  );
   const asOwner = <Result>(work: () => Result) => rethrown(() => inDataDirectory(directory, opened, work));
   const lock = asOwner(() => lockDirectory(directory));
   try {
     // Checked again under the lock: a node may have started and stopped since the first check.
     if (!replace) refuseNode(directory, service !== undefined);
-    // Only the record of a stopped node is final.
-    const record = recordFiles.every((name) => opened.includes(name))
-      ? asOwner(() => readRecord(directory))
+    // Only the recovery file of a stopped node is final.
+    const recoveryFile = recoveryFileNames.every((name) => opened.includes(name))
+      ? asOwner(() => readRecoveryFile(directory))
       : null;
-    const others = record !== null && isOfNode(record, small) ? takeRecord(record, scratch, small) : small;
+    const others =
+      recoveryFile !== null && isOfNode(recoveryFile, small)
+        ? takeRecoveryFile(recoveryFile, scratch, small)
+        : small;
     const replaced = await withFileContent(join(scratch, databaseFileName), (content) =>
       asOwner(() => place([{ name: databaseFileName, mode: 0o600, content }, ...others.map(streamed)], home)),
     );
@@ -144,14 +149,14 @@ async function putInPlace(
 }
 
 /** A key file has one of two PKCS#8 forms. Both contain the seed, with which the recorded form ends. */
-function isOfNode({ machine }: StoredRecord, small: readonly ArchivedFile[]): boolean {
+function isOfNode({ machine }: RecoveryFile, small: readonly ArchivedFile[]): boolean {
   const seed = Buffer.from(machine.key, 'base64').subarray(-seedBytes);
   return small.some(({ name, bytes }) => name === keyFileName && Buffer.from(bytes).includes(seed));
 }
 
 /** Gives the database what the apps ran. Returns the small files, with the key of recorded secrets if the backup is older than that key. */
-function takeRecord(
-  { node, machine: { appsKey } }: StoredRecord,
+function takeRecoveryFile(
+  { node, machine: { appsKey } }: RecoveryFile,
   scratch: string,
   small: readonly ArchivedFile[],
 ): readonly ArchivedFile[] {

@@ -1,5 +1,5 @@
 /**
- * Keeps `apps.key` equal to its copy in the record. Any 32 bytes look like a key, so a file that differs counts as damaged, unless a
+ * Keeps `apps.key` equal to its copy in the recovery file. Any 32 bytes look like a key, so a file that differs counts as damaged, unless a
  * stored secret was sealed with it: an operator has then brought that key back.
  */
 
@@ -10,7 +10,7 @@ import { replaceFileDurably } from '../files/index.ts';
 import { isSealedWith, readSecretKey, secretKeyFileName } from '../keys/secret-box/index.ts';
 import type { SecretBox } from '../ports/index.ts';
 import { errorText } from '../protocol/index.ts';
-import type { StoredRecord } from '../store/index.ts';
+import type { RecoveryFile } from '../store/index.ts';
 import type { NodeLog } from './log.ts';
 
 // g[impl healing.apps-key]
@@ -20,8 +20,8 @@ export class AppsKey {
   readonly #log: NodeLog;
   #key: Buffer | null;
 
-  constructor(dataDir: string, record: StoredRecord | null, apps: AppStore, log: NodeLog) {
-    const recorded = record?.machine.appsKey;
+  constructor(dataDir: string, recoveryFile: RecoveryFile | null, apps: AppStore, log: NodeLog) {
+    const recorded = recoveryFile?.machine.appsKey;
     this.#dataDir = dataDir;
     this.#apps = apps;
     this.#log = log;

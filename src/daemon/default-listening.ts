@@ -10,7 +10,7 @@ import { replaceFileDurably } from '../files/index.ts';
 import { hasIpv6, listenEverywhereFileName } from '../operator/index.ts';
 import { rejoinRouteNote } from '../ports/index.ts';
 import { type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
-import type { HealingStore, StoredRecord } from '../store/index.ts';
+import type { HealingStore, RecoveryFile } from '../store/index.ts';
 import type { Endpoint } from '../transport/index.ts';
 import type { NodeLog } from './log.ts';
 
@@ -82,15 +82,15 @@ export class DefaultListening {
 
 /**
  * A member that lost the file together with its database would heal on loopback and be cut off, so the file is written again from its
- * record. Beside a sound database, a missing file is an operator's wish. Returns whether the record applies, also if the disk takes no file.
+ * recovery file. Beside a sound database, a missing file is an operator's wish. Returns whether the recovery file applies, also if the disk takes no file.
  */
 export function restoreListening(
   dataDir: string,
-  record: StoredRecord | null,
+  recoveryFile: RecoveryFile | null,
   keeping: HealingStore,
   log: NodeLog,
 ): boolean {
-  if (record?.node.is !== 'member' || !record.machine.listensEverywhere) return false;
+  if (recoveryFile?.node.is !== 'member' || !recoveryFile.machine.listensEverywhere) return false;
   const { healed, unwritable } = keeping.condition();
   // A copy in memory does not count as healed, but has its rejoin route.
   const heals = unwritable === null ? healed !== null : keeping.store.note(rejoinRouteNote) != null;

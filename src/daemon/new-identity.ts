@@ -12,7 +12,7 @@ import {
   deleteDamagedCopies,
   deleteStaleLogs,
   loadStore,
-  recordFiles,
+  recoveryFileNames,
   refuseStaleLog,
   spareLogName,
 } from '../store/index.ts';
@@ -25,7 +25,7 @@ import {
 } from '../transport/index.ts';
 
 /** Every copy has them too, and each would open the other copies. A start makes the last two again. */
-const copiedSecrets = [...recordFiles, spareLogName, keyFileName, localKeyFileName, tokenFileName];
+const copiedSecrets = [...recoveryFileNames, spareLogName, keyFileName, localKeyFileName, tokenFileName];
 
 // i[impl daemon.new-identity]
 /**

@@ -1,4 +1,4 @@
-/** The node's key, its second copy in the record, and the other files beside the database that a disk may damage. */
+/** The node's key, its second copy in the recovery file, and the other files beside the database that a disk may damage. */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import { ensureLocalOperatorKey, listenEverywhereFileName, localKeyFileName } from '../operator/index.ts';
 import type { StoreCare } from '../ports/index.ts';
 import { errorText } from '../protocol/index.ts';
-import { type MachineRecord, readRecord, type StoredRecord } from '../store/index.ts';
+import { type HostState, type RecoveryFile, readRecoveryFile } from '../store/index.ts';
 import {
   DamagedKeyError,
   type Identity,
@@ -23,21 +23,23 @@ import type { NodeLog } from './log.ts';
 const sharedBytesMax = 4;
 
 // g[impl healing.key]
-/** The record of the directory. Null without one, and when an operator has given the directory another node's key. Writes nothing. */
-export function ownRecord(dataDir: string): StoredRecord | null {
-  const record = readRecord(dataDir);
-  if (record === null) return null;
+/** The recovery file of the directory. Null without one, and when an operator has given the directory another node's key. Writes nothing. */
+export function ownRecoveryFile(dataDir: string): RecoveryFile | null {
+  const recoveryFile = readRecoveryFile(dataDir);
+  if (recoveryFile === null) return null;
   const path = join(dataDir, keyFileName);
-  // No grove knows the key of a new node. For any other node, the record may have the last copy.
-  if (!existsSync(path)) return ['new', 'enrolling'].includes(record.node.is) ? null : record;
+  // No grove knows the key of a new node. For any other node, the recovery file may have the last copy.
+  if (!existsSync(path)) return ['new', 'enrolling'].includes(recoveryFile.node.is) ? null : recoveryFile;
   const found = keyIn(path);
-  return found === null || isNear(found, Buffer.from(record.machine.key, 'base64')) ? record : null;
+  return found === null || isNear(found, Buffer.from(recoveryFile.machine.key, 'base64'))
+    ? recoveryFile
+    : null;
 }
 
 /** Call it with the directory locked. Throws `IdentityError`. */
-export function loadNodeIdentity(dataDir: string, record: StoredRecord | null, log: NodeLog): Identity {
-  if (record === null) return loadIdentity(dataDir);
-  const identity = identityOfKey(Buffer.from(record.machine.key, 'base64'));
+export function loadNodeIdentity(dataDir: string, recoveryFile: RecoveryFile | null, log: NodeLog): Identity {
+  if (recoveryFile === null) return loadIdentity(dataDir);
+  const identity = identityOfKey(Buffer.from(recoveryFile.machine.key, 'base64'));
   repairKeyFiles(dataDir, identity, log);
   return identity;
 }
@@ -98,7 +100,7 @@ function isNear(found: Buffer, right: Buffer): boolean {
   return found.subarray(-32).filter((byte, index) => byte === seed[index]).length > sharedBytesMax;
 }
 
-export function machineRecordOf(dataDir: string, identity: Identity, appsKey: AppsKey): () => MachineRecord {
+export function machineRecordOf(dataDir: string, identity: Identity, appsKey: AppsKey): () => HostState {
   const key = bytesOf(identity).toString('base64');
   return () => {
     const sealing = appsKey.repair();

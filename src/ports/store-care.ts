@@ -5,7 +5,7 @@ import { declareNote } from './notes.ts';
 
 export type { Healing, RejoinRoute };
 
-/** The number of the newest record that was made from this database. */
+/** The number of the newest recovery file that was made from this database. */
 export const recordSerialNote = declareNote<number | undefined>('recordSerial', undefined);
 /** Set until the node has the confirmed version again. */
 export const rejoinRouteNote = declareNote<RejoinRoute | null>('wayBack', null);
@@ -19,7 +19,7 @@ export interface StoreCondition {
   readonly unwritable: string | null;
   /** Why the store works on a copy in memory: file permissions, or read errors. */
   readonly access?: 'denied' | 'unreadable';
-  /** The error of the last write of the record; absent after a successful write. */
+  /** The error of the last write of the recovery file; absent after a successful write. */
   readonly unrecorded?: string;
   /** The damage that was found and is not healed, as on a leader. */
   readonly damage: string | null;
@@ -43,10 +43,10 @@ export interface StoreCare {
   /** Never tells inside a call of the store. Returns a function that ends the watch. */
   watch(tell: (news: StoreNews) => void): () => void;
   /**
-   * Resolves when the record has all that is stored now, or could not be written. Null when the node keeps no such record.
+   * Resolves when the recovery file has all that is stored now, or could not be written. Null when the node keeps none.
    * Never rejects, and writes nothing in this turn of the event loop.
    */
-  record(): Promise<void> | null;
+  saveRecoveryFile(): Promise<void> | null;
   /** Opens the database as at a start, which heals it. Whatever was read from the store before is outdated. */
   reopen(): void;
 }

@@ -136,7 +136,7 @@ function machineTables(
         prune.run(machinesMax);
       });
     }),
-    ownMachine: write('record', (fresh) => {
+    ownMachine: write('recovery-file', (fresh) => {
       const stored = selectOwn.get()?.id;
       if (stored === undefined) insertOwn.run(fresh);
       return stored ?? fresh;

@@ -1,9 +1,9 @@
-/** What another layer gives the store: its tables in the database, and its part of the node's record. */
+/** What another layer gives the store: its tables in the database, and its part of the node's recovery file. */
 import type { Healing, NotesAccess } from '../ports/index.ts';
 import type { VersionFollower } from './commit-payload.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connections } from './database.ts';
-import type { HealableRecord, LeaderRecord, LocalState } from './healing/node-record.ts';
+import type { HealableState, LeaderState, LocalState } from './healing/recovery-state.ts';
 import type { NodeStore } from './open-store.ts';
 import type { ParamsTable } from './params.ts';
 import type { Declared } from './write-needs.ts';
@@ -12,11 +12,11 @@ export interface StoreExtension<Tables extends object = object> {
   /** `tables` become members of the store. */
   open(database: OpenDatabase): { readonly tables: Declared<Tables>; readonly follower: VersionFollower };
   /** Adds its fields to the node's own. Those that change often come last. */
-  record(store: NodeStore & Tables, own: LocalState): LocalState;
-  /** What a record has of its decisions, as JSON. A change of them is written at once. */
-  decisionsIn(record: LocalState): unknown;
-  /** Puts its part of a record into a database that may lack it, and adds what is lost to the note of the healing. */
-  restore(store: NodeStore & Tables, record: HealableRecord | LeaderRecord, rows: SavedRows): void;
+  recoveryState(store: NodeStore & Tables, own: LocalState): LocalState;
+  /** What a recovery file has of its decisions, as JSON. A change of them is written at once. */
+  decisionsIn(recoveryState: LocalState): unknown;
+  /** Puts its part of a recovery file into a database that may lack it, and adds what is lost to the note of the healing. */
+  restore(store: NodeStore & Tables, recoveryState: HealableState | LeaderState, rows: SavedRows): void;
   /** The step that takes back what a healing has lost and the damaged copy `saved` holds; null if it holds nothing of that. */
   findLost(store: NodeStore & Tables, saved: NodeStore & Tables): ((at: string) => void) | null;
   /** Work is under way that only an emergency may interrupt by opening the database again. */
@@ -34,7 +34,7 @@ export interface OpenDatabase extends Connections {
 export interface SavedRows {
   /** Now, RFC 3339 UTC. */
   readonly at: string;
-  /** The database is at least as new as the record. */
+  /** The database is at least as new as the recovery file. */
   readonly isCurrent: boolean;
   isWhole(table: string): boolean;
   /** Null on a leader, which does not heal. */

@@ -7,14 +7,14 @@ export { deleteDamagedCopies } from './healing/damaged-files.ts';
 export { heal } from './healing/heal.ts';
 export { HealingStore } from './healing/healing-store.ts';
 export { spareLogName } from './healing/log-file.ts';
-export { isHealable, type NodeRecord, recordOf } from './healing/node-record.ts';
 export {
-  type MachineRecord,
-  readRecord,
-  readRecords,
-  recordFiles,
-  type StoredRecord,
-} from './healing/record-files.ts';
+  type HostState,
+  type RecoveryFile,
+  readRecoveryCopies,
+  readRecoveryFile,
+  recoveryFileNames,
+} from './healing/recovery-file.ts';
+export { isHealable, type RecoveryState, recoveryStateOf } from './healing/recovery-state.ts';
 export { withoutTable } from './healing/salvage.ts';
 export { deleteStaleLogs, refuseStaleLog } from './healing/stale-log.ts';
 export { flushDelayMs } from './limits.ts';

@@ -45,7 +45,7 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
   return {
     peers: () => select.all().map((columns) => toPeerRow(columns, relaxed.path)),
     // g[impl store.address-book]
-    savePeers: write(['droppable', 'record'], (rows) => {
+    savePeers: write(['droppable', 'recovery-file'], (rows) => {
       relaxed.write(() => {
         for (const row of rows) {
           upsert.run({

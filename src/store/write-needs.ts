@@ -8,8 +8,8 @@ export type WriteNeed =
   | 'plain'
   /** A node can do without it. On a full disk it is refused, or it would use up the reserve before the version arrives that needs it. */
   | 'droppable'
-  /** It may store a decision, which the record takes at once. */
-  | 'record'
+  /** It may store a decision, which the recovery file takes at once. */
+  | 'recovery-file'
   /** It may revoke a right of a key or token, and must survive the loss of the write-ahead log. */
   | 'checkpoint';
 

@@ -8,7 +8,7 @@
  * - Format 30, of 0.6.0, with the target directory `www`: `menu` runs the second release of its carried files.
  * - Format 31, of 0.7.0, likewise: the second release of `shop` has turned the link `current`, and the service has changed a kept file.
  * - Format 32, of 0.8.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Each migration added its page to the file `migrated`.
- * - Format 33, of 0.9.0, likewise, with a record of releases: `shop` had the pages 1 to 5, of which 3 failed and 4 was rolled back.
+ * - Format 33, of 0.9.0, likewise, with a recovery file of releases: `shop` had the pages 1 to 5, of which 3 failed and 4 was rolled back.
  * - Format 34, of 0.10.0, likewise: `shop` had the pages 1 to 4, of which 3 failed. Then page 1 was deployed again.
  * - Format 34 too, of 0.11.0 inside a program, which published a param and a secret: `shop` had the pages 1 to 4, of which 3 failed.
  * - Format 34 too, of 0.12.0 with `notify`: the same pages, and the notifier has told the failure and its end.
@@ -151,7 +151,7 @@ it('a leader of 0.7.0 runs nothing for the upgrade, repairs its link, and goes b
 
   rmSync(`${www}/current`);
   await expect.poll(pages).toEqual(['current/index.html:2', 'data/orders:two cakes', 'v2/index.html:2']);
-  // Before 0.9.0, a leader kept no record of the releases that worked.
+  // Before 0.9.0, a leader kept no recovery file of the releases that worked.
   await leader.ask('apps', 'rollback', 'shop', '--accept', 'unproven');
   expect(pages()).toEqual(['current/index.html:1', 'data/orders:two cakes', 'v1/index.html:1']);
 });
@@ -258,7 +258,7 @@ it.each(variations<(typeof groves)[number]>(groves[1], groves[0], ...groves.slic
   async ({ format }) => {
     const place = placeWith(format);
     targetOf(place, format);
-    // Killed at once: the record has to be on the disk before the node is ready.
+    // Killed at once: the recovery file has to be on the disk before the node is ready.
     await (await startOutsideWindow(place, 'site')).stop('SIGKILL');
     truncateSync(place.directory('site/grove.db'));
     const [office, healed] = await Promise.all([

@@ -6,7 +6,7 @@ import { appsIn, shortHashOf } from '../../src/deploy/apps/store/recorded-apps.t
 import { type DeployNodeStore, deployStoreExtension } from '../../src/deploy/store/index.ts';
 import { rejoinRouteNote } from '../../src/ports/index.ts';
 import type { StoreExtension } from '../../src/store/extension.ts';
-import { HealingStore, type NodeStore, openStore, readRecord } from '../../src/store/index.ts';
+import { HealingStore, type NodeStore, openStore, readRecoveryFile } from '../../src/store/index.ts';
 import { appOf } from '../deploy/apps/actors/app-fixture.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
@@ -16,17 +16,17 @@ import { payloadCommit } from './payload-fixture.ts';
 const at = '2026-01-01T00:00:00Z';
 const long = 'x'.repeat(5_000);
 
-/** Opens the store, uses it, and closes it with its record written. */
+/** Opens the store, uses it, and closes it with its recovery file written. */
 async function run<Tables extends object, Result>(
   options: { readonly directory: string; readonly extension?: StoreExtension<Tables> },
   use: (store: NodeStore & Tables) => Result,
 ): Promise<Result> {
   const time = new ManualClock();
   const clock = Object.assign(time, { monotonicMs: () => time.now() });
-  const record = readRecord(options.directory);
-  const keeping = new HealingStore({ ...options, clock, record, warn: () => {}, verify: () => true });
+  const recoveryFile = readRecoveryFile(options.directory);
+  const keeping = new HealingStore({ ...options, clock, recoveryFile, warn: () => {}, verify: () => true });
   try {
-    await keeping.keepRecord(() => ({ key: 'a key', listensEverywhere: false }));
+    await keeping.keepRecoveryFile(() => ({ key: 'a key', listensEverywhere: false }));
     return use(keeping.store);
   } finally {
     await keeping.close();
@@ -62,7 +62,7 @@ it('takes a directory without apps from a node that deployed', async () => {
   expect(await run({ directory }, (store) => store.inForce()?.payload.seq)).toBe(1);
 });
 
-it('refuses to keep the record of a node with apps, and leaves their rows alone', async () => {
+it('refuses to keep the recovery file of a node with apps, and leaves their rows alone', async () => {
   const deploying = { directory: withDatabase(temporaryDirectory()), extension: deployStoreExtension };
   const { directory } = deploying;
   await run(deploying, joinWithApp);
@@ -88,5 +88,5 @@ it('writes long values first, and the apps behind the fields of the node', async
   ]);
   expect(file.longValues).toEqual({ [shortHashOf(kept)]: kept });
   expect(file.node.apps).toMatchObject([{ values: [{ kept: shortHashOf(kept) }] }]);
-  expect(appsIn(readRecord(directory)?.node ?? {})?.apps).toMatchObject([{ values: [{ kept }] }]);
+  expect(appsIn(readRecoveryFile(directory)?.node ?? {})?.apps).toMatchObject([{ values: [{ kept }] }]);
 });

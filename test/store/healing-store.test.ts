@@ -1,4 +1,4 @@
-/** When the store of a running node writes its record and reads its pages, on a clock that the test moves. */
+/** When the store of a running node writes its recovery file and reads its pages, on a clock that the test moves. */
 import { existsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -8,7 +8,7 @@ import { healingNote, recordSerialNote, rejoinRouteNote } from '../../src/ports/
 import { payloadView } from '../../src/protocol/index.ts';
 import { Connection } from '../../src/store/database.ts';
 import { salvage } from '../../src/store/healing/salvage.ts';
-import { HealingStore, readRecord, readRecords } from '../../src/store/index.ts';
+import { HealingStore, readRecoveryCopies, readRecoveryFile } from '../../src/store/index.ts';
 import { appOf } from '../deploy/apps/actors/app-fixture.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
@@ -23,12 +23,12 @@ async function runningMember() {
   const clock = Object.assign(time, { monotonicMs: () => time.now() });
   const verified = vi.fn(() => true);
   function start() {
-    const record = readRecord(directory);
+    const recoveryFile = readRecoveryFile(directory);
     const started = new HealingStore({
       extension: deployStoreExtension,
       directory,
       clock,
-      record,
+      recoveryFile,
       warn: () => {},
       verify: verified,
     });
@@ -39,23 +39,23 @@ async function runningMember() {
   const { store } = keeping;
   store.commitPayloadUnflushed(payloadCommit(1));
   const machine = () => ({ key: 'a key', listensEverywhere: false });
-  await keeping.keepRecord(machine);
+  await keeping.keepRecoveryFile(machine);
   const serial = () => store.note(recordSerialNote) ?? 0;
-  /** Lets the time pass, and each write of the record end. */
+  /** Lets the time pass, and each write of the recovery file end. */
   async function pass(ms: number): Promise<void> {
     for (let passedMs = 0; passedMs < ms; passedMs += 100) {
       time.advance(100);
       await setImmediate();
-      while (readRecords(directory).some((copy) => copy?.serial !== serial())) await setImmediate();
+      while (readRecoveryCopies(directory).some((copy) => copy?.serial !== serial())) await setImmediate();
     }
   }
   const confirmed = () => {
-    const node = readRecord(directory)?.node;
+    const node = readRecoveryFile(directory)?.node;
     return node?.is === 'member' ? node.way.confirmed.seq : null;
   };
-  /** Writes the record, destroys the database, and lets the store heal. */
+  /** Writes the recovery file, destroys the database, and lets the store heal. */
   async function loseDatabase(): Promise<void> {
-    await keeping.keepRecord(machine);
+    await keeping.keepRecoveryFile(machine);
     truncateSync(join(directory, 'grove.db'));
     time.advance(dayMs);
     store.care.reopen();
@@ -92,7 +92,7 @@ it('the record is written after the turn of a commit, twice for a burst, and not
 it('a burst of versions is not read for the record, and an operator key and a removal do not wait for its end', async () => {
   const { directory, store, pass, confirmed, verified } = await runningMember();
   const expectRecorded = (part: object) =>
-    vi.waitFor(() => expect(readRecord(directory)?.node).toMatchObject(part), { timeout: 30_000 });
+    vi.waitFor(() => expect(readRecoveryFile(directory)?.node).toMatchObject(part), { timeout: 30_000 });
   let seq = 1;
   async function burst(count: number): Promise<void> {
     for (const last = seq + count; seq < last; await pass(200))
@@ -117,7 +117,7 @@ it('damage that no call meets is found within a day, and a damaged copy of the r
   store.care.watch((reported) => news.push(reported));
   writeFileSync(join(directory, 'record.2'), 'garbage');
   time.advance(dayMs);
-  await expect.poll(() => readRecords(directory)).not.toContain(null);
+  await expect.poll(() => readRecoveryCopies(directory)).not.toContain(null);
   expect(new Set(news)).toEqual(new Set(['checked']));
 
   truncateSync(join(directory, 'grove.db'));

@@ -8,8 +8,8 @@ import { createNodeSigner, createVerifier } from '../../src/keys/index.ts';
 import { rejoinRouteNote } from '../../src/ports/index.ts';
 import { signPayload } from '../../src/protocol/index.ts';
 import type { Param } from '../../src/protocol/types.ts';
-import { recordOf } from '../../src/store/healing/node-record.ts';
 import { openOrHeal } from '../../src/store/healing/open-or-heal.ts';
+import { recoveryStateOf } from '../../src/store/healing/recovery-state.ts';
 import { Reserve } from '../../src/store/healing/reserve.ts';
 import { checkedHistoryBytesMax } from '../../src/store/limits.ts';
 import { createEphemeralIdentity } from '../../src/transport/identity.ts';
@@ -61,10 +61,10 @@ describe('a stored grove that the disk damaged', () => {
     (healsUnreadable) => {
       const before = open();
       before.commitPayload({ ...signedCommit(4), role: 'follower' });
-      const record = {
+      const recoveryFile = {
         serial: 0,
         machine: { key: 'a key', listensEverywhere: false },
-        node: recordOf(before),
+        node: recoveryStateOf(before),
       };
       before.close();
       damage('UPDATE grove_membership SET current_payload = $', 'current_payload', 'grove_membership');
@@ -76,7 +76,7 @@ describe('a stored grove that the disk damaged', () => {
       const { store, lock, healed } = openOrHeal({
         extension: deployStoreExtension,
         directory: directory.path,
-        record,
+        recoveryFile,
         reserve: new Reserve(directory.path),
         lock: null,
         damage: null,

@@ -13,7 +13,7 @@ it('does not compile with a write that declares nothing', () => {
   const [count, raise, reset] = [() => 0, () => 1, () => {}];
   const whole: Declared<Counter> = {
     ...reads({ count }),
-    raise: write('record', () => 1),
+    raise: write('recovery-file', () => 1),
     reset: write('plain', () => {}),
   };
   const refused: Declared<Counter>[] = [
@@ -25,10 +25,10 @@ it('does not compile with a write that declares nothing', () => {
     { ...whole, ...reads({ reset }) },
   ];
   expect([whole, ...refused].map((table) => needsOf(table.raise))).toEqual([
-    ['record'],
-    ['record'],
+    ['recovery-file'],
+    ['recovery-file'],
     [],
-    ['record'],
+    ['recovery-file'],
   ]);
 });
 
@@ -43,7 +43,7 @@ it('drops, records at once and checkpoints exactly these writes', () => {
       .sort();
   expect(needing('droppable')).toEqual(['appendEvents', 'keepReports', 'refuse', 'savePeers']);
   expect(needing('checkpoint')).toEqual(['admit', 'authorise', 'revoke', 'withdraw']);
-  expect(needing('record')).toEqual([
+  expect(needing('recovery-file')).toEqual([
     ...['authorise', 'changeApp', 'changeSafety', 'createApp', 'finishOperation'],
     ...['leave', 'ownMachine', 'removeApp', 'revoke', 'savePeers'],
   ]);

@@ -1,4 +1,4 @@
-/** Whether the database and the record beside it are whole. Every page is read, with and without a running node. */
+/** Whether the database and the recovery file beside it are whole. Every page is read, with and without a running node. */
 import { accessSync, constants } from 'node:fs';
 import { bad, type Finding } from './finding.ts';
 

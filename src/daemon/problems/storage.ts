@@ -57,7 +57,7 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
   const lostWrites = store.note(lostWritesNote);
   // g[impl healing.lost-writes]
   if (lostWrites != null) problems.push(problemOf('writes-lost', lostWrites));
-  const unrecording = membersWithoutRecord(parts);
+  const unrecording = membersWithoutRecoveryFile(parts);
   if (unrecording.length > 0) problems.push(problemOf('record-unwritable', { members: someOf(unrecording) }));
   const open = healedMembers(parts)
     .filter(
@@ -86,7 +86,7 @@ export function damageProblems({ system, store }: ControlSources): readonly Prob
   return [problemOf('store-unreadable', { part: 'the database', error })];
 }
 
-function membersWithoutRecord(parts: ControlSources): readonly string[] {
+function membersWithoutRecoveryFile(parts: ControlSources): readonly string[] {
   const { known } = knownReports(parts);
   return (currentPayload(parts)?.members ?? [])
     .filter(

@@ -1,8 +1,8 @@
-/** All that deploying gives the node's store: its tables, and the apps in the node's record. */
+/** All that deploying gives the node's store: its tables, and the apps in the node's recovery file. */
 import type { OpenDatabase, StoreExtension } from '../../store/extension.ts';
 import { type NodeStore, type OpenStoreOptions, openStore } from '../../store/open-store.ts';
 import { reads } from '../../store/write-needs.ts';
-import { lostAppsNote } from '../apps/ports/app-record.ts';
+import { lostAppsNote } from '../apps/ports/recorded-app.ts';
 import { retriesWriter } from '../apps/store/app-safety.ts';
 import { appsTable } from '../apps/store/apps.ts';
 import { assignedTexts } from '../apps/store/assignments.ts';
@@ -20,7 +20,7 @@ export type DeployNodeStore = NodeStore & DeployTables;
 
 export const deployStoreExtension: StoreExtension<DeployTables> = {
   open: openTables,
-  record: (store, own) => withApps(own, store.apps, store.note(lostAppsNote) ?? []),
+  recoveryState: (store, own) => withApps(own, store.apps, store.note(lostAppsNote) ?? []),
   decisionsIn,
   restore: healApps,
   findLost,

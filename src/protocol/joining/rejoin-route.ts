@@ -1,4 +1,4 @@
-/** The part of a member's record that leads back into its grove. */
+/** The part of a member's recovery file that leads back into its grove. */
 
 import type { VersionId } from '../types.ts';
 
@@ -18,7 +18,7 @@ export interface RejoinRoute {
   readonly targets: readonly { readonly address: string; readonly fingerprint: string }[];
   /** Members whose dials are answered: a hub may be unable to dial anybody. */
   readonly callers: readonly string[];
-  /** Whether the confirmed version lists another node. Absent in a record of 0.5.0. */
+  /** Whether the confirmed version lists another node. Absent in a recovery file of 0.5.0. */
   readonly hasPeers?: boolean;
   /** After a restore: the version of the backup. */
   readonly backupSeq?: number;

@@ -1,4 +1,4 @@
-/** A scenario in which members with apps are restored without their records. */
+/** A scenario in which members with apps are restored without their recovery files. */
 import type { Scenario } from './scenario.ts';
 import { at, second } from './steps.ts';
 

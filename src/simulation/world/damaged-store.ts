@@ -2,7 +2,7 @@
 
 import { type DeployNodeStore, deployStoreExtension } from '../../deploy/store/index.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
-import { heal, isHealable, type PayloadCells, recordOf, withoutTable } from '../../store/index.ts';
+import { heal, isHealable, type PayloadCells, recoveryStateOf, withoutTable } from '../../store/index.ts';
 
 /** `gone`: nothing is left. `fell-back`: the database is the node's last backup, as after a lost log. Any other word names a table that is lost. */
 export const storeDamages = [
@@ -28,20 +28,20 @@ interface Damaging {
   readonly salt: string;
 }
 
-/** The healed database. The record is that of the moment of the damage. Null for a node that does not heal, such as the leader. */
+/** The healed database. The recovery file is that of the moment of the damage. Null for a node that does not heal, such as the leader. */
 export function healedAfterDamage(
   store: DeployNodeStore,
   { how, backup, cells, nowMs, salt }: Damaging,
 ): Uint8Array | null {
-  const record = recordOf(store);
-  if (!isHealable(record)) return null;
+  const recoveryState = recoveryStateOf(store);
+  if (!isHealable(recoveryState)) return null;
   const serial = store.recording.raiseSerial(0);
   const damaged =
     how === 'gone' ? null : how === 'fell-back' ? (backup ?? null) : withoutTable(store.image(), how);
   return heal({
     extension: deployStoreExtension,
     damaged,
-    record,
+    recoveryState,
     serial,
     at: formatTimestamp(nowMs),
     salt,

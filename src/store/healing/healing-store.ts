@@ -1,5 +1,5 @@
 /**
- * The store of a running node: a database that keeps its record, watches its disk, and can be exchanged for a healed one.
+ * The store of a running node: a database that keeps its recovery file, watches its disk, and can be exchanged for a healed one.
  *
  * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get functions that pass each call on to
  * the database that is open now. That is also the one place that sees every failure: a failed read is repeated, a full disk is
@@ -29,10 +29,10 @@ import { needsOf } from '../write-needs.ts';
 import { deleteDamagedCopies } from './damaged-files.ts';
 import { accessError, isDenied, readError } from './file-access.ts';
 import { hasOpenLoss, recoveries } from './heal.ts';
-import { isHealable } from './node-record.ts';
 import { causeOf, type Opened, type Opening, openOrHeal } from './open-or-heal.ts';
-import { type MachineRecord, recordFiles, type StoredRecord } from './record-files.ts';
-import { RecordKeeper } from './record-keeper.ts';
+import { type HostState, type RecoveryFile, recoveryFileNames } from './recovery-file.ts';
+import { RecoveryFileKeeper } from './recovery-file-keeper.ts';
+import { isHealable } from './recovery-state.ts';
 import { Reserve, withRewoundLog } from './reserve.ts';
 
 interface HealingStoreOptions<Tables extends object>
@@ -41,7 +41,7 @@ interface HealingStoreOptions<Tables extends object>
   readonly clock: Clock;
   readonly warn: StoreLog;
   /** As it was read from the directory. */
-  readonly record: StoredRecord | null;
+  readonly recoveryFile: RecoveryFile | null;
   /** The node joins a grove by itself, so it heals before it has joined too. */
   readonly hasToken?: boolean;
 }
@@ -63,7 +63,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   readonly store: NodeStore & Tables;
   readonly #options: HealingStoreOptions<Tables>;
   readonly #reserve: Reserve;
-  readonly #keeper: RecordKeeper;
+  readonly #keeper: RecoveryFileKeeper;
   readonly #watchers = new Set<(news: StoreNews) => void>();
   #opened: Opened;
   /** The last reopening has failed, so no database is open. Every call throws this error until a reopening succeeds. */
@@ -90,10 +90,10 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
 
   /** Throws a `StoreError`. */
   constructor(options: HealingStoreOptions<Tables>) {
-    const { directory, clock, warn, record: found, hasToken = false } = options;
+    const { directory, clock, warn, recoveryFile: found, hasToken = false } = options;
     this.#options = options;
     this.#reserve = new Reserve(directory);
-    this.#keeper = new RecordKeeper(
+    this.#keeper = new RecoveryFileKeeper(
       {
         ...{ directory, clock, warn, hasToken },
         store: () => (this.#isOnDisk() ? this.#opened.store : null),
@@ -107,7 +107,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     );
     this.#opened = this.#open(null);
     const passing = this.#passingOn<NodeStore & Tables>(() => this.#opened.store);
-    const { condition, watch, record, reopen } = this;
+    const { condition, watch, saveRecoveryFile, reopen } = this;
     const committing = (commit: (version: PayloadCommit) => void) => (version: PayloadCommit) => {
       const isRevoking = this.#revokes(version);
       if (version.role !== 'leader') this.#makeRoomFor(version);
@@ -120,14 +120,14 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       ...passing,
       commitPayload: committing(passing.commitPayload),
       commitPayloadUnflushed: committing(passing.commitPayloadUnflushed),
-      care: { condition, watch, record, reopen },
+      care: { condition, watch, saveRecoveryFile, reopen },
     };
     this.#makeRoom();
     this.#look();
   }
 
-  /** Begins to keep the record. Resolves when it is on the disk, or could not be written. */
-  keepRecord(machine: () => MachineRecord): Promise<void> {
+  /** Begins to keep the recovery file. Resolves when it is on the disk, or could not be written. */
+  keepRecoveryFile(machine: () => HostState): Promise<void> {
     return this.#keeper.begin(machine);
   }
 
@@ -155,10 +155,10 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     return () => this.#watchers.delete(tell);
   };
 
-  readonly record: StoreCare['record'] = () => {
+  readonly saveRecoveryFile: StoreCare['saveRecoveryFile'] = () => {
     // An app asks before it writes its files.
     this.#makeRoom();
-    return this.#keeper.record();
+    return this.#keeper.saveRecoveryFile();
   };
 
   readonly reopen = (): void => {
@@ -183,7 +183,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     this.#lookSoon();
   };
 
-  /** Writes the record, and closes the database. */
+  /** Writes the recovery file, and closes the database. */
   async close(): Promise<void> {
     await this.#keeper.close();
     this.#isClosed = true;
@@ -200,10 +200,10 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   #open(lock: Opened['lock']): Opened {
     const { directory, clock, warn } = this.#options;
     const at = formatTimestamp(clock.now());
-    const record = this.#keeper.newest;
+    const recoveryFile = this.#keeper.newest;
     const opened = openOrHeal({
       ...this.#options,
-      record,
+      recoveryFile,
       reserve: this.#reserve,
       lock,
       damage: this.#isRowDamaged ? this.#damage : null,
@@ -245,9 +245,9 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     if (this.#reopenError !== null) throw this.#reopenError;
     const needs = needsOf(method);
     const isDroppable = needs.includes('droppable');
-    // A leader stores reports and addresses all day, and its record needs none of them.
+    // A leader stores reports and addresses all day, and its recovery file needs none of them.
     const leads = this.#keeper.newest?.node.is === 'leader';
-    if (needs.includes('record') && !(leads && isDroppable)) this.#keeper.hurry();
+    if (needs.includes('recovery-file') && !(leads && isDroppable)) this.#keeper.hurry();
     else if (!leads) this.#keeper.touch();
     const attempt = () => withRewoundLog(this.#opened.store.space, () => withRereads(() => method(...given)));
     try {
@@ -407,7 +407,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
         this.#guarded(() => [...recoveries(this.#opened.store, directory)].length > 0) === true;
       this.#tell('checked');
     }
-    dropPageCache(recordFiles.map((name) => join(directory, name)));
+    dropPageCache(recoveryFileNames.map((name) => join(directory, name)));
     // A failed write is repeated anyway, and its problem must not vanish meanwhile.
     if (this.#keeper.failure === null) void this.#keeper.repair();
   }

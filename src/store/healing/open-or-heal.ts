@@ -20,21 +20,21 @@ import { deleteDamagedCopies, deleteUnusedDatabase, replaceDatabase } from './da
 import { accessError, readError } from './file-access.ts';
 import { hasOpenLoss, heal } from './heal.ts';
 import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
+import type { RecoveryFile } from './recovery-file.ts';
 import {
-  type HealableRecord,
+  type HealableState,
   hasExtensionState,
   hasLocalState,
   isHealable,
-  recordOf,
-} from './node-record.ts';
-import type { StoredRecord } from './record-files.ts';
+  recoveryStateOf,
+} from './recovery-state.ts';
 import { type Reserve, withRewoundLog } from './reserve.ts';
 import { incidentId, restoreLeader } from './restore-state.ts';
 import { settleLog } from './stale-log.ts';
 
 export interface Opening
   extends Pick<OpenStoreOptions, 'directory' | 'log' | 'warn' | 'clock' | 'verify' | 'isUsed' | 'extension'> {
-  readonly record: StoredRecord | null;
+  readonly recoveryFile: RecoveryFile | null;
   readonly reserve: Reserve;
   /** Held by a node that opens its database again while it runs. */
   readonly lock: DirectoryLock | null;
@@ -58,8 +58,8 @@ export interface Opened extends Pick<StoreCondition, 'healed'> {
 
 type OpenedStore = Omit<Opened, 'lock' | 'unwritable'>;
 
-type MemberOpening = Omit<Opening, 'record'> &
-  Pick<StoredRecord, 'serial' | 'isClosed'> & { readonly record: HealableRecord };
+type MemberOpening = Omit<Opening, 'recoveryFile'> &
+  Pick<RecoveryFile, 'serial' | 'isClosed'> & { readonly recoveryState: HealableState };
 
 interface Damage {
   readonly cause: string;
@@ -76,26 +76,28 @@ const leaderAdvice =
 
 /** Throws a `StoreError`, as `openStore` does. For a member it is neither `corrupt`, `disk_full` nor `io`. */
 export function openOrHeal(opening: Opening): Opened {
-  const { directory, record, reserve } = opening;
-  // The next record would lack that state, and a healing would lose it.
-  if (opening.extension === undefined && record !== null && hasExtensionState(record.node))
+  const { directory, recoveryFile, reserve } = opening;
+  // The next recovery file would lack that state, and a healing would lose it.
+  if (opening.extension === undefined && recoveryFile !== null && hasExtensionState(recoveryFile.node))
     throw new StoreError(
       'newer_schema',
       `${directory} has state that this node cannot keep, such as apps: start the program that wrote it`,
     );
-  const member = isHealable(record?.node) ? { ...opening, ...record, record: record.node } : null;
+  const member = isHealable(recoveryFile?.node)
+    ? { ...opening, ...recoveryFile, recoveryState: recoveryFile.node }
+    : null;
   let { lock } = opening;
   try {
     const held = lock ?? reserve.withRoom(() => lockDirectory(directory, opening.log));
     lock = held;
     // A disk that has refused its reads for long delivers nothing to judge.
-    if (!opening.healsUnreadable) reserve.withRoom(() => settleLog(directory, record, opening.warn));
+    if (!opening.healsUnreadable) reserve.withRoom(() => settleLog(directory, recoveryFile, opening.warn));
     const onDisk = () => (member === null ? openAsItIs(opening, held) : openMember(member, held));
     return { ...reserve.withRoom(onDisk), lock, unwritable: null };
   } catch (error) {
     const isUnwritable = error instanceof StoreError && (error.code === 'disk_full' || error.code === 'io');
     // A copy in memory would forget the id with which the node enrols.
-    if (isUnwritable && member !== null && member.record.is !== 'enrolling') {
+    if (isUnwritable && member !== null && member.recoveryState.is !== 'enrolling') {
       const unwritable = accessError(directory) ?? error;
       return { ...openCopy(member, unwritable), lock, unwritable };
     }
@@ -107,18 +109,19 @@ export function openOrHeal(opening: Opening): Opened {
 
 // g[impl healing.leader]
 function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
-  const { directory, record } = opening;
-  const leads = record?.node.is === 'leader';
+  const { directory, recoveryFile } = opening;
+  const leads = recoveryFile?.node.is === 'leader';
   const isGone = !existsSync(join(directory, databaseName));
   if (leads && isGone) opening.warn?.(`this node led a grove, and its database is gone. ${leaderAdvice}`, {});
   try {
     const isLogLost = leads && withRereads(() => wrapErrors(directory, () => isLogHeaderLost(directory)));
     const store = openReadable(directory, () => openStore({ ...opening, lock }));
-    if (leads && !isGone) closingOnError(store, () => repairLostWrites(store, record, isLogLost, opening.at));
+    if (leads && !isGone)
+      closingOnError(store, () => repairLostWrites(store, recoveryFile, isLogLost, opening.at));
     return { store, healed: null };
   } catch (error) {
-    // Without a record, nothing says whether the node led.
-    const mayLead = opening.record?.node.is !== 'new';
+    // Without a recovery file, nothing says whether the node led.
+    const mayLead = opening.recoveryFile?.node.is !== 'new';
     if (!mayLead || !(error instanceof StoreError) || error.code !== 'corrupt') throw error;
     throw new StoreError('corrupt', `${error.message}. ${leaderAdvice}`, {
       cause: error,
@@ -128,16 +131,21 @@ function openAsItIs(opening: Opening, lock: DirectoryLock): OpenedStore {
 }
 
 // g[impl healing.lost-writes]
-function repairLostWrites(store: NodeStore, record: StoredRecord, isLogLost: boolean, at: string): void {
-  const { node } = record;
-  const isBehind = hasLocalState(node) && node.is === 'leader' && hasFallenBack(store, record);
+function repairLostWrites(
+  store: NodeStore,
+  recoveryFile: RecoveryFile,
+  isLogLost: boolean,
+  at: string,
+): void {
+  const { node } = recoveryFile;
+  const isBehind = hasLocalState(node) && node.is === 'leader' && hasFallenBack(store, recoveryFile);
   if (isBehind || isLogLost)
     store.keepNotes(lostWritesNote.of({ at, id: incidentId({ at, salt: randomUUID() }) }));
   if (isBehind) restoreLeader(store, node, at);
 }
 
 function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
-  const { directory, reserve, record, healsUnreadable } = opening;
+  const { directory, reserve, recoveryState, healsUnreadable } = opening;
   const path = join(directory, databaseName);
   // Check access first: SQLite opens an unwritable file read-only, and fails only at the first write.
   const denied = accessError(directory);
@@ -164,7 +172,7 @@ function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
   const image = healed(opening, cause);
   const isReplaced = wrapErrors(path, () => {
     // While reads fail, an earlier copy may be the only good one.
-    if (!isGone && !healsUnreadable && !hasOpenLoss(record.healing)) deleteDamagedCopies(directory);
+    if (!isGone && !healsUnreadable && !hasOpenLoss(recoveryState.healing)) deleteDamagedCopies(directory);
     return replaceDatabase(directory, image, (newName) => !isUnproven || hasBadBlock(directory, newName));
   });
   if (!isReplaced) return openMember({ ...opening, healsUnreadable: false }, lock);
@@ -195,9 +203,9 @@ function openReadable(directory: string, open: () => NodeStore): NodeStore {
   }
 }
 
-/** Reads every row that the record needs, whose damage SQLite does not always notice. */
+/** Reads every row that the recovery file needs, whose damage SQLite does not always notice. */
 function withRowsRead(store: NodeStore): NodeStore {
-  closingOnError(store, () => recordOf(store));
+  closingOnError(store, () => recoveryStateOf(store));
   return store;
 }
 
@@ -221,7 +229,7 @@ function openSound(open: () => NodeStore, opening: MemberOpening): NodeStore | D
 // g[impl healing.replaced]
 function hasFallenBack(
   store: NodeStore,
-  { serial, isClosed }: Pick<StoredRecord, 'serial' | 'isClosed'>,
+  { serial, isClosed }: Pick<RecoveryFile, 'serial' | 'isClosed'>,
 ): boolean {
   return !isClosed && (store.note(recordSerialNote) ?? serial) < serial;
 }
@@ -241,11 +249,11 @@ export function causeOf({ details }: StoreError): string {
 }
 
 function healed(opening: MemberOpening, damage: string): Uint8Array {
-  const { directory, record, serial, at, verify, extension } = opening;
+  const { directory, recoveryState, serial, at, verify, extension } = opening;
   const path = join(directory, databaseName);
   const image = heal({
     damaged: existsSync(path) ? path : null,
-    record,
+    recoveryState,
     serial,
     at,
     salt: randomUUID(),
@@ -270,7 +278,7 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
       : openSound(() => withRowsRead(open(image)), opening);
   const store = 'cause' in found ? open(healed(opening, found.cause)) : found;
   // Nothing is healed or lost: the database on the disk may be sound.
-  if (store !== found) store.keepNotes(healingNote.of(opening.record.healing));
+  if (store !== found) store.keepNotes(healingNote.of(opening.recoveryState.healing));
   const refuse = (): never => {
     throw error;
   };

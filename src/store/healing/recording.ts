@@ -1,4 +1,4 @@
-/** What the record and the healing need of a database, beyond the port of the store. */
+/** What the recovery file and the healing need of a database, beyond the port of the store. */
 
 import { recordSerialNote } from '../../ports/index.ts';
 import type { GroveFloor } from '../../ports/store.ts';
@@ -15,7 +15,7 @@ export interface Recording {
   machineId(): string | null;
   /** Rises with every written row. */
   changes(): number;
-  /** Stores and returns the serial number of the next record, which is above `recorded`. The caller flushes the log. */
+  /** Stores and returns the serial number of the next recovery file, which is above `recorded`. The caller flushes the log. */
   raiseSerial(recorded: number): number;
 }
 
@@ -32,7 +32,7 @@ export function recordingOf(connection: Connection, { membership, floors, notes 
       const stored = notes.note(recordSerialNote);
       const recordSerial = Math.max(recorded, stored ?? 0) + 1;
       connection.writeUnflushed(() => notes.put(recordSerialNote.of(recordSerial)));
-      // A database without a number counts as one from a release without records, so the first number must outlive the log.
+      // A database without a number counts as one from a release without recovery files, so the first number must outlive the log.
       if (stored === undefined) connection.pragma('wal_checkpoint(PASSIVE)');
       return recordSerial;
     },

@@ -4,7 +4,7 @@
  * SQLite checks a log only against itself: its salts and checksums say nothing about the database file. So it lays the pages of an old log
  * over a newer file, and writes them into that file when a connection closes. Here the database is read twice without a write: as the file
  * alone, and with the log. A checkpoint flushes the log before it touches the file, so no counter of a sound file is ahead of its own log.
- * And after an orderly stop, which the record notes, the next start raises the record's serial before it answers anybody.
+ * And after an orderly stop, which the recovery file notes, the next start raises the recovery file's serial before it answers anybody.
  *
  * What must always hold: the log of a killed process or a power cut is `own`, also when a checkpoint has left the file half written.
  */
@@ -19,10 +19,10 @@ import { schemaVersion } from '../migrate.ts';
 import { isSqliteError, StoreError, withRereads, wrapErrors } from '../store-error.ts';
 import { readError } from './file-access.ts';
 import { hasLogHeader } from './log-file.ts';
-import { isHealable } from './node-record.ts';
-import { readRecord, type StoredRecord } from './record-files.ts';
+import { type RecoveryFile, readRecoveryFile } from './recovery-file.ts';
+import { isHealable } from './recovery-state.ts';
 
-/** `stale`: the file alone is sound, and as new as the record. `doubtful`: the two do not fit, and either may have writes that the other lacks. */
+/** `stale`: the file alone is sound, and as new as the recovery file. `doubtful`: the two do not fit, and either may have writes that the other lacks. */
 type LogVerdict = 'own' | 'stale' | 'doubtful';
 
 const counterNames = ['serial', 'schema', 'event', 'audit'] as const;
@@ -34,14 +34,14 @@ const asidePrefix = 'log-check-';
 
 // g[impl healing.stale-log]
 /** Before a node opens its database: sets a stale log aside. In doubt it throws `corrupt`, unless the node heals what the log may spoil. */
-export function settleLog(directory: string, record: StoredRecord | null, warn?: StoreLog): void {
+export function settleLog(directory: string, recoveryFile: RecoveryFile | null, warn?: StoreLog): void {
   const path = join(directory, logName);
   // A process that was killed while it judged the log has left its directory.
   wrapErrors(directory, () => deleteAll(directory, asidePrefix));
-  const verdict = judgeLog(directory, record);
+  const verdict = judgeLog(directory, recoveryFile);
   if (verdict === 'own') return;
   if (verdict === 'doubtful') {
-    if (!isHealable(record?.node)) throw logError(directory, verdict);
+    if (!isHealable(recoveryFile?.node)) throw logError(directory, verdict);
     warn?.('the write-ahead log does not fit the database', { path });
     return;
   }
@@ -54,19 +54,20 @@ export function settleLog(directory: string, record: StoredRecord | null, warn?:
 }
 
 /** Changes neither file. Only for a process that does not have the database open. Throws `StoreError` when the disk does not deliver the files. */
-export function judgeLog(directory: string, record: StoredRecord | null): LogVerdict {
+export function judgeLog(directory: string, recoveryFile: RecoveryFile | null): LogVerdict {
   const path = join(directory, databaseName);
   // SQLite would delete the log of an empty file.
   const hasBoth = () => statSync(path, { throwIfNoEntry: false })?.size && hasLogHeader(directory);
-  if (!withRereads(() => wrapErrors(path, hasBoth)) || compare(directory, record) === 'own') return 'own';
+  if (!withRereads(() => wrapErrors(path, hasBoth)) || compare(directory, recoveryFile) === 'own')
+    return 'own';
   // A failed read looks like damage, so the finding must hold again after the disk has delivered every byte.
   const unread = readError(directory);
   if (unread !== null) throw unread;
-  return compare(directory, record);
+  return compare(directory, recoveryFile);
 }
 
-function compare(directory: string, record: StoredRecord | null): LogVerdict {
-  const { serial = Number.NaN, isClosed = false } = record ?? {};
+function compare(directory: string, recoveryFile: RecoveryFile | null): LogVerdict {
+  const { serial = Number.NaN, isClosed = false } = recoveryFile ?? {};
   // The file comes first. A node in a container runs under a pid that is unknown here, and its checkpoint must not put the file ahead.
   const alone = unlessUnreadable(() => readFileAlone(directory));
   const replayed = unlessUnreadable(() => readCounters(join(directory, databaseName)));
@@ -90,10 +91,10 @@ function deleteAll(directory: string, prefix: string): void {
 
 /** For a program that opens the database of a node. A running node has judged its log at its start. */
 export function refuseStaleLog(directory: string): void {
-  const record = readRecord(directory);
+  const recoveryFile = readRecoveryFile(directory);
   // A copy has the pid of the original, which may be that of any process here.
-  if (!record?.isClosed && runningPid(directory) !== null) return;
-  const verdict = judgeLog(directory, record);
+  if (!recoveryFile?.isClosed && runningPid(directory) !== null) return;
+  const verdict = judgeLog(directory, recoveryFile);
   if (verdict !== 'own') throw logError(directory, verdict);
 }
 

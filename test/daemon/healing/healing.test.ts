@@ -15,7 +15,7 @@ import SqliteDatabase from 'better-sqlite3';
 import { describe, expect, it } from 'vitest';
 import { restore } from '../../../src/backup/index.ts';
 import { startNode } from '../../../src/daemon/node.ts';
-import { readRecord } from '../../../src/store/index.ts';
+import { readRecoveryFile } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
 import {
   codesOf,
@@ -77,7 +77,9 @@ describe('a member whose database is gone', () => {
     const healed = await start();
     await soon(() => expect(rowOf()?.healed?.lost_count).toBe(1));
     await leader.run('dismiss', rowOf()?.healed?.id ?? '');
-    await soon(() => expect(readRecord(dataDir)?.node).toMatchObject({ healing: { isDismissed: true } }));
+    await soon(() =>
+      expect(readRecoveryFile(dataDir)?.node).toMatchObject({ healing: { isDismissed: true } }),
+    );
     await healed.close();
     destroyDatabase(dataDir);
     await start();
@@ -105,7 +107,7 @@ describe('a member whose database is gone', () => {
       writeFileSync(file, JSON.stringify(wall));
       await site.run('apps', 'apply', file);
       await leader.run('set', 'rule', 'open');
-      await soon(() => expect(JSON.stringify(readRecord(dataDir))).toContain('"good":"open"'));
+      await soon(() => expect(JSON.stringify(readRecoveryFile(dataDir))).toContain('"good":"open"'));
       if (how === 'restored') await site.run('backup', join(machine, 'backup'));
       await leader.run('set', 'rule', 'shut');
       await soon(() => expect(read('wall.conf')).toBe('shut'));
@@ -152,7 +154,7 @@ describe('a member whose database is gone', () => {
     };
     await apply('old');
     await soon(() =>
-      expect(JSON.stringify(readRecord(dataDir))).toMatch(/"name":"wall"[^}]*"hasWorked":true/),
+      expect(JSON.stringify(readRecoveryFile(dataDir))).toMatch(/"name":"wall"[^}]*"hasWorked":true/),
     );
     await apply('new');
     await soon(() => expect(read('starts')).toBe('old\nnew\n'));
@@ -402,19 +404,21 @@ it('a member that loses its log in a burst of versions never runs an older value
 it('the record has a join, a definition, a hold and a departure when they are answered', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   const site = await operatedNode();
-  const recordAfter = async (...words: string[]) => {
+  const recoveryFileAfter = async (...words: string[]) => {
     await site.run(...words);
-    return readRecord(site.dataDir)?.node;
+    return readRecoveryFile(site.dataDir)?.node;
   };
   const { invite } = await leader.json('invite', site.fingerprint, 'site');
-  expect(await recordAfter('join', invite)).toMatchObject({
+  expect(await recoveryFileAfter('join', invite)).toMatchObject({
     way: { targets: [{ fingerprint: leader.fingerprint }] },
   });
   const file = join(temporaryDirectory(), 'idle.json');
   writeFileSync(file, JSON.stringify({ app: 'idle', on_change: ['true'] }));
-  expect(await recordAfter('apps', 'apply', file)).toMatchObject({ definitions: [{ name: 'idle' }] });
-  expect(await recordAfter('apps', 'hold', 'idle')).toMatchObject({ apps: [{ hold: expect.anything() }] });
-  expect(await recordAfter('leave')).toMatchObject({ is: 'left' });
+  expect(await recoveryFileAfter('apps', 'apply', file)).toMatchObject({ definitions: [{ name: 'idle' }] });
+  expect(await recoveryFileAfter('apps', 'hold', 'idle')).toMatchObject({
+    apps: [{ hold: expect.anything() }],
+  });
+  expect(await recoveryFileAfter('leave')).toMatchObject({ is: 'left' });
 });
 
 // g[verify healing.one-way]

@@ -14,11 +14,11 @@ import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
-import type { RecordedValue } from '../../../src/deploy/apps/ports/app-record.ts';
+import type { RecordedValue } from '../../../src/deploy/apps/ports/recorded-app.ts';
 import { appsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
 import { rolloutOf } from '../../../src/deploy/rollouts/methods/rollout.ts';
-import { writeRecord } from '../../../src/store/healing/record-files.ts';
-import { readRecord } from '../../../src/store/index.ts';
+import { writeRecoveryFile } from '../../../src/store/healing/recovery-file.ts';
+import { readRecoveryFile } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
 import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
 import { ownUser } from '../../deploy/helper/helper-fixture.ts';
@@ -111,10 +111,10 @@ export async function leaderAndSite(dataDir = temporaryDirectory()) {
   };
 }
 
-/** Waits until the record has the node's version and its app's release. */
+/** Waits until the recovery file has the node's version and its app's release. */
 export function recorded({ dataDir, system }: OperatedNode, release: string): Promise<unknown> {
   return soon(() => {
-    const node = readRecord(dataDir)?.node;
+    const node = readRecoveryFile(dataDir)?.node;
     expect(node).toMatchObject({ way: { confirmed: { seq: system.membership?.version.seq } } });
     const values = node?.is === 'member' ? (appsIn(node)?.apps ?? []).flatMap((app) => app.values) : [];
     const releases = values.filter(({ name }) => name === 'release').map(({ kept }) => kept);
@@ -148,28 +148,28 @@ export function destroyDatabase(dataDir: string): void {
   for (const ending of ['', '-wal', '-shm']) rmSync(join(dataDir, `grove.db${ending}`), { force: true });
 }
 
-/** Makes the record one of 0.4.0, with which a local app is lost together with the database. */
+/** Makes the recovery file one of 0.4.0, with which a local app is lost together with the database. */
 export function forgetDefinitions(dataDir: string): Promise<void> {
-  return editRecord(dataDir, (name, value) => (name === 'definitions' ? undefined : value));
+  return editRecoveryFile(dataDir, (name, value) => (name === 'definitions' ? undefined : value));
 }
 
 /** Leaves only the hash of this param's value, as 0.4.0 does beyond 64 KiB. */
 export function forgetValue(dataDir: string, param: string): Promise<void> {
-  const values = appsIn(readRecord(dataDir)?.node ?? {})?.apps.flatMap((app) => app.values) ?? [];
+  const values = appsIn(readRecoveryFile(dataDir)?.node ?? {})?.apps.flatMap((app) => app.values) ?? [];
   const hashes = values.flatMap(({ name, kept }) => (name === param ? shortHashOf(kept) : []));
   // A long value has its hash in its place already, and its text under that hash.
   const forget = (value: RecordedValue) =>
     value.name === param && typeof value.kept !== 'string'
       ? { ...value, kept: shortHashOf(value.kept) }
       : value;
-  return editRecord(dataDir, (name, value) => {
+  return editRecoveryFile(dataDir, (name, value) => {
     if (hashes.includes(name)) return undefined;
     return name === 'values' && Array.isArray(value) ? value.map(forget) : value;
   });
 }
 
-function editRecord(dataDir: string, edit: (name: string, value: unknown) => unknown): Promise<void> {
-  return writeRecord(dataDir, JSON.parse(JSON.stringify(readRecord(dataDir), edit)));
+function editRecoveryFile(dataDir: string, edit: (name: string, value: unknown) => unknown): Promise<void> {
+  return writeRecoveryFile(dataDir, JSON.parse(JSON.stringify(readRecoveryFile(dataDir), edit)));
 }
 
 /** The pages of a closed database that hold something, and the first one of its reserve. They count from 0. */

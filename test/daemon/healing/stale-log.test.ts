@@ -5,7 +5,7 @@ import SqliteDatabase from 'better-sqlite3';
 import { expect, it } from 'vitest';
 import { renewIdentity } from '../../../src/daemon/new-identity.ts';
 import { judgeLog } from '../../../src/store/healing/stale-log.ts';
-import { readRecord, recordFiles } from '../../../src/store/index.ts';
+import { readRecoveryFile, recoveryFileNames } from '../../../src/store/index.ts';
 import { ctl } from '../../cli/ctl.ts';
 import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode, payloadOf } from '../secret-nodes.ts';
@@ -81,7 +81,7 @@ it.each(['was written', 'still notes the last stop'])(
     const { seq } = await leader.json('set', 'release', '2'.repeat(10_000));
     const cut = copyOf(leader.dataDir);
     if (record !== 'was written')
-      for (const name of recordFiles) cpSync(join(stopped, name), join(cut, name));
+      for (const name of recoveryFileNames) cpSync(join(stopped, name), join(cut, name));
     const [path, whole] = [join(cut, 'grove.db'), join(copyOf(cut), 'grove.db')];
     new SqliteDatabase(whole).exec('PRAGMA wal_checkpoint').close();
     const [before, after] = [readFileSync(path), readFileSync(whole)];
@@ -97,7 +97,7 @@ it.each(['was written', 'still notes the last stop'])(
     ])) {
       writeFileSync(path, before);
       for (const at of written) overwrite(path, pageOf(after, at), at);
-      expect([judgeLog(cut, readRecord(cut)), existsSync(join(cut, log))]).toEqual(['own', true]);
+      expect([judgeLog(cut, readRecoveryFile(cut)), existsSync(join(cut, log))]).toEqual(['own', true]);
     }
     expect(payloadOf(await operatedNode({ dataDir: cut })).seq).toBe(seq);
   },

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../../src/daemon/index.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
 import { listApps } from '../../../src/deploy/apps/methods/app-views.ts';
-import { RecordKeeper } from '../../../src/store/healing/record-keeper.ts';
+import { RecoveryFileKeeper } from '../../../src/store/healing/recovery-file-keeper.ts';
 import { temporaryDirectory } from '../../cli/ctl.ts';
 import { codesOf, expectToFollow, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';
 
@@ -189,7 +189,7 @@ it.each(['at once', 'when it begins again'])(
     const seen: unknown[] = [];
     node.watch('motd', (value) => seen.push(value));
     const set = (value: string) => node.request('/grove/params/set', { name: 'motd', value });
-    vi.spyOn(RecordKeeper.prototype, 'noteVersion').mockImplementationOnce(() => {
+    vi.spyOn(RecoveryFileKeeper.prototype, 'noteVersion').mockImplementationOnce(() => {
       throw new Error('a mistake of ours');
     });
     onTestFinished(() => void vi.restoreAllMocks());

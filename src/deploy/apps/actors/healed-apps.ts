@@ -2,7 +2,7 @@
 import type { Healing } from '../../../ports/index.ts';
 import { healingNote } from '../../../ports/index.ts';
 import type { DeployStore } from '../../ports.ts';
-import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 
 /** The member has its version again. A signed app that this version does not assign will not come back. */
 export function forgetWithdrawn(store: DeployStore): void {

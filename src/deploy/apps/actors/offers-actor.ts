@@ -11,7 +11,7 @@ import { formatTimestamp } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { AppRow, AssignedText, Assignment, AssignmentStore, Offer, OfferAnswer } from '../../ports.ts';
 import type { OffersToActuator } from '../machine/app-events.ts';
-import { lostAppsNote } from '../ports/app-record.ts';
+import { lostAppsNote } from '../ports/recorded-app.ts';
 import {
   type AppDefinition,
   appValueProblem,

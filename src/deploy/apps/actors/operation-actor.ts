@@ -179,7 +179,7 @@ export function runOperationActor(needs: RunNeeds) {
         );
       };
       // g[impl healing.before-files]
-      const recording = needs.ports.store.care.record();
+      const recording = needs.ports.store.care.saveRecoveryFile();
       if (recording === null) begin();
       else void recording.then(inbox.callback('store.recorded', begin));
       // g[impl apps.cancel]

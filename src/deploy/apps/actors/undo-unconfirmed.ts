@@ -1,12 +1,12 @@
 /**
- * Undoes an unconfirmed change of a healed member from its record, in the two cases where the param actuator cannot do it.
+ * Undoes an unconfirmed change of a healed member from its recovery file, in the two cases where the param actuator cannot do it.
  *
  * The version cannot arrive through a firewall that the change has closed, and the app's machine does not run without the version. And a
  * signed app that the grove withdraws before the app is back never gets a machine again. In both cases the change gets its usual time, and
  * is then undone. An app that does come back runs and judges the change again.
  *
  * The undo uses the ordinary charts and rules, with the last good `prepare` and a probation. Only their actors
- * differ, because the app may have no row. They read the record, and keep the app's facts in memory.
+ * differ, because the app may have no row. They read the recovery file, and keep the app's facts in memory.
  *
  * What must always hold: only a change in the note `unconfirmedApps` is undone here. It leaves the note when it is undone, when the
  * app's machine takes over, and when the node leaves its grove.
@@ -27,8 +27,8 @@ import type {
   VerdictDone,
   VerdictInput,
 } from '../machine/worker-context.ts';
-import type { RecordedApp, UnconfirmedChange } from '../ports/app-record.ts';
-import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
+import type { RecordedApp, UnconfirmedChange } from '../ports/recorded-app.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import {
   type AppFacts,
   type AppRunKind,
@@ -72,7 +72,7 @@ export function undoUnconfirmed(needs: UndoNeeds, parent: AnyActorRef): () => vo
   const undos = (needs.ports.store.note(unconfirmedAppsNote) ?? []).flatMap((app) => {
     if (!app.unconfirmed) return [];
     const seed: AppSeed = { ...freshSeed, app: app.name, phase: 'undoing' };
-    const actors = actorsOnRecord(needs, app, app.unconfirmed, () => stopWithOrphans(undo));
+    const actors = actorsOnRecoveryFile(needs, app, app.unconfirmed, () => stopWithOrphans(undo));
     const undo: AnyActorRef = createActor(provideApp(actors), {
       id: `undo.${app.name}`,
       parent,
@@ -102,7 +102,7 @@ function situationOf(store: DeployStore, name: string, { link }: UnconfirmedChan
   return canUndo && apps.assignments.of(name) === null ? 'withdrawn' : 'waits';
 }
 
-function actorsOnRecord(
+function actorsOnRecoveryFile(
   needs: UndoNeeds,
   app: RecordedApp,
   change: UnconfirmedChange,
@@ -277,13 +277,13 @@ function actorsOnRecord(
   };
 }
 
-/** Builds `AppFacts` from the node's record, with the last good definition as the current definition. */
+/** Builds `AppFacts` from the node's recovery file, with the last good definition as the current definition. */
 function factsOf(
   { apps }: DeployStore,
   app: RecordedApp,
   { definition, isEarlierDefinition }: UnconfirmedChange,
 ): AppFacts {
-  // The record does not say whether a newer definition had another `prepare`.
+  // The recovery file does not say whether a newer definition had another `prepare`.
   const isPrepared = !app.hasWorked || (app.isPrepared && !isEarlierDefinition);
   const facts: AppFacts = {
     definition,
@@ -303,7 +303,7 @@ function failureOf({ failure, exitCode }: ChangeOutcome) {
   return failure && { ...failure, exitCode };
 }
 
-/** The app's last good values. Null if the record lacks any of them; the undo then restores the files from the journal. */
+/** The app's last good values. Null if the recovery file lacks any of them; the undo then restores the files from the journal. */
 function goodValues(
   { ports }: UndoNeeds,
   app: RecordedApp,

@@ -47,7 +47,7 @@ export async function askApp(
     // g[impl healing.before-answer]
     // Skip the record for the node's own requests: it applies a directory of definitions at each start, which would cost a
     // write per file.
-    if (actor.kind !== 'node') await node.store.care.record();
+    if (actor.kind !== 'node') await node.store.care.saveRecoveryFile();
     return outcome;
   } catch (error) {
     // A full disk must not stop the node: it may have a change to undo.

@@ -12,7 +12,7 @@ interface Restore {
   readonly at: string;
   readonly seq: number;
   readonly greeting?: FirstGreeting;
-  /** The replaced node's record has told what the apps ran. Otherwise they catch up with earlier versions, whatever their windows say. */
+  /** The replaced node's recovery file has told what the apps ran. Otherwise they catch up with earlier versions, whatever their windows say. */
   readonly hasRecord?: true;
   /** The apps that an operator has started without waiting for a peer. */
   readonly startedApps?: readonly string[];

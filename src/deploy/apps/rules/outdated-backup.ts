@@ -1,5 +1,5 @@
 /**
- * The rule for an app on a node that was restored without its record.
+ * The rule for an app on a node that was restored without its recovery file.
  *
  * The service may have run any release since the backup, and may have migrated its data. The backup's release would then damage that
  * data. So as soon as the node knows of a newer state, the backup is outdated: the app discards its last good state, and behaves like

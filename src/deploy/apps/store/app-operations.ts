@@ -117,7 +117,7 @@ export function operationsTable({
       operations: (app: string, limit: number) =>
         newest.all(app, boundedLimit(limit, operationsPerAppMax)).map(read),
     }),
-    finishOperation: write('record', (end) =>
+    finishOperation: write('recovery-file', (end) =>
       end.safety === undefined ? finishRelaxed(end) : finishDurably(end),
     ),
     noteRestart: write('plain', (id) => {

@@ -116,7 +116,7 @@ export function safetyTable({
     ...reads({
       safety: readAll,
     }),
-    changeSafety: write('record', (app, change) => durable.write(() => writeSafety(app, change))),
+    changeSafety: write('recovery-file', (app, change) => durable.write(() => writeSafety(app, change))),
     noteInherited: write('plain', (app, differences) => {
       inherit.run(differences?.join('\n') ?? null, app);
     }),

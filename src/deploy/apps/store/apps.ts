@@ -142,9 +142,11 @@ export function appsTable(
       deleteApp,
       markMissed: mappings.markMissed,
     }),
-    createApp: write('record', (row) => durable.write(() => insertApp(row))),
-    removeApp: write('record', (name) => durable.write(() => deleteApp(name))),
-    changeApp: write('record', (change) => (change.durable ? changeDurably(change) : changeRelaxed(change))),
+    createApp: write('recovery-file', (row) => durable.write(() => insertApp(row))),
+    removeApp: write('recovery-file', (name) => durable.write(() => deleteApp(name))),
+    changeApp: write('recovery-file', (change) =>
+      change.durable ? changeDurably(change) : changeRelaxed(change),
+    ),
     rewriteValue: write('plain', (app, param, isDelivered) => {
       rewrite.run({ app, ...param, isDelivered: Number(isDelivered) });
     }),

@@ -1,11 +1,11 @@
-/** Puts the apps of a record into a database that lacks them. */
+/** Puts the apps of a recovery file into a database that lacks them. */
 
 import { healingNote } from '../../../ports/index.ts';
 import type { SavedRows } from '../../../store/extension.ts';
-import type { HealableRecord, LeaderRecord } from '../../../store/healing/node-record.ts';
+import type { HealableState, LeaderState } from '../../../store/healing/recovery-state.ts';
 import type { DeployStore } from '../../ports/deploy-store.ts';
-import type { RecordedApp } from '../ports/app-record.ts';
-import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
+import type { RecordedApp } from '../ports/recorded-app.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import { completedFrom, withLosses } from './lost-apps.ts';
 import { appsIn, createLocalApps, type RecordedApps, recordedApps } from './recorded-apps.ts';
 
@@ -13,17 +13,17 @@ const appTables = ['apps', 'app_params', 'grove_param_mappings', 'grove_mapping_
 
 export function healApps(
   store: DeployStore,
-  record: HealableRecord | LeaderRecord,
+  recoveryState: HealableState | LeaderState,
   { at, isCurrent, isWhole, healing }: SavedRows,
 ): void {
-  const recorded = appsIn(record);
+  const recorded = appsIn(recoveryState);
   if (recorded === null) return;
   const areWhole = appTables.every(isWhole);
   const areCurrent = isCurrent && areWhole && isWhole('grove_notes');
   const restored = areCurrent ? { apps: [] } : completedFrom(store.apps, recorded);
   if (!areCurrent) restoreApps(store, restored, areWhole, at);
-  store.keepNotes(unconfirmedAppsNote.of('way' in record ? unconfirmedIn(recorded) : []));
-  if (healing !== null) store.keepNotes(healingNote.of(withLosses(healing, record.healing, restored)));
+  store.keepNotes(unconfirmedAppsNote.of('way' in recoveryState ? unconfirmedIn(recorded) : []));
+  if (healing !== null) store.keepNotes(healingNote.of(withLosses(healing, recoveryState.healing, restored)));
 }
 
 export function unconfirmedIn({ apps }: RecordedApps): readonly RecordedApp[] {
@@ -31,13 +31,20 @@ export function unconfirmedIn({ apps }: RecordedApps): readonly RecordedApp[] {
 }
 
 // g[impl healing.apps]
-/** Keeps the apps that are as the record says, and revives the others from it. A signed app waits for its payload in the note `lostApps`. */
-export function restoreApps(store: DeployStore, record: RecordedApps, areWhole: boolean, at: string): void {
+/** Keeps the apps that are as the recovery file says, and revives the others from it. A signed app waits for its payload in the note `lostApps`. */
+export function restoreApps(
+  store: DeployStore,
+  recoveryState: RecordedApps,
+  areWhole: boolean,
+  at: string,
+): void {
   const { apps } = store;
   const saved = new Set(areWhole ? recordedApps(apps).apps.map((app) => JSON.stringify(app)) : []);
-  const intact = new Set(record.apps.filter((app) => saved.has(JSON.stringify(app))).map(({ name }) => name));
-  const lostApps = record.apps.filter(({ name }) => !intact.has(name));
+  const intact = new Set(
+    recoveryState.apps.filter((app) => saved.has(JSON.stringify(app))).map(({ name }) => name),
+  );
+  const lostApps = recoveryState.apps.filter(({ name }) => !intact.has(name));
   for (const { definition } of apps.apps()) if (!intact.has(definition.name)) apps.removeApp(definition.name);
   store.keepNotes(lostAppsNote.of(lostApps));
-  createLocalApps(apps, { ...record, apps: lostApps }, at);
+  createLocalApps(apps, { ...recoveryState, apps: lostApps }, at);
 }

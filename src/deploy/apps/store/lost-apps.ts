@@ -1,5 +1,5 @@
 /**
- * Apps and values that a record of 0.4.0 cannot restore. That record has only the digest of a local app's definition, and only the hash of
+ * Apps and values that a recovery file of 0.4.0 cannot restore. That recovery file has only the digest of a local app's definition, and only the hash of
  * each value beyond 64 KiB. A node heals from one when the damage comes with the reboot of its upgrade, and may have healed before.
  *
  * The missing parts are looked for in the damaged database, and later in its copies: a disk may deliver tomorrow what it refuses
@@ -10,25 +10,25 @@ import { healingNote } from '../../../ports/index.ts';
 import type { Healing } from '../../../ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports/deploy-store.ts';
-import type { RecordedApp } from '../ports/app-record.ts';
-import { lostAppsNote } from '../ports/app-record.ts';
 import type { AppStore } from '../ports/app-store.ts';
+import type { RecordedApp } from '../ports/recorded-app.ts';
+import { lostAppsNote } from '../ports/recorded-app.ts';
 import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
 
-/** Adds what the record lacks from the rows of a damaged database. */
-export function completedFrom(saved: AppStore, record: RecordedApps): Required<RecordedApps> {
-  const found = withoutDefinition(record).flatMap(({ name, digest }) => {
+/** Adds what the recovery file lacks from the rows of a damaged database. */
+export function completedFrom(saved: AppStore, recoveryState: RecordedApps): Required<RecordedApps> {
+  const found = withoutDefinition(recoveryState).flatMap(({ name, digest }) => {
     const definition = saved.app(name)?.definition;
     return definition !== undefined && digestOf(definition) === digest ? [definition] : [];
   });
-  const apps = record.apps.map((app) => ({
+  const apps = recoveryState.apps.map((app) => ({
     ...app,
     values: app.values.map(({ kept, ...value }) => ({
       ...value,
       kept: typeof kept === 'string' ? (savedValue(saved, app.name, value.name, kept) ?? kept) : kept,
     })),
   }));
-  return { apps, definitions: [...(record.definitions ?? []), ...found] };
+  return { apps, definitions: [...(recoveryState.definitions ?? []), ...found] };
 }
 
 /** Adds what `restored` lacks to a healing. An earlier loss stays named, and keeps its id and its dismissal unless more is lost. */
@@ -53,7 +53,7 @@ export function withoutLostApp(healing: Healing, name: string): Healing {
   return { ...healing, lost: healing.lost.filter(({ app, param }) => app !== name || param !== undefined) };
 }
 
-/** Stands in for a followed value of which the record has only the hash. Null when the grove has no plain value for it. */
+/** Stands in for a followed value of which the recovery file has only the hash. Null when the grove has no plain value for it. */
 export function followedValue(apps: AppStore, app: string, param: string) {
   const mapping = apps.mappingsOf(app).find(({ appParam }) => appParam === param);
   const row = mapping === undefined ? null : apps.groveParam(mapping.groveParam);

@@ -1,10 +1,10 @@
-/** The apps' part of a node's record. `revive-app.ts` reads it back. */
+/** The apps' part of a node's recovery file. `revive-app.ts` reads it back. */
 
 import { hashOf } from '../../../files/index.ts';
-import type { LocalState } from '../../../store/healing/node-record.ts';
-import { blockBytes } from '../../../store/healing/record-files.ts';
-import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../ports/app-record.ts';
+import { blockBytes } from '../../../store/healing/recovery-file.ts';
+import type { LocalState } from '../../../store/healing/recovery-state.ts';
 import type { AppRow, AppStore } from '../ports/app-store.ts';
+import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../ports/recorded-app.ts';
 import {
   type AppDefinition,
   hasGoodStateInPlace,
@@ -15,14 +15,14 @@ import {
 } from '../rules/index.ts';
 
 export interface RecordedApps {
-  /** The definitions of unsigned apps. Absent in a record of 0.4.0. */
+  /** The definitions of unsigned apps. Absent in a recovery file of 0.4.0. */
   readonly definitions?: readonly AppDefinition[];
   readonly apps: readonly RecordedApp[];
 }
 
 type Kept = RecordedValue['kept'];
 
-/** The node's own part of a record, with the apps. A long value is replaced by its hash. */
+/** The node's own part of a recovery file, with the apps. A long value is replaced by its hash. */
 export function withApps(
   own: LocalState,
   store: AppStore,
@@ -39,26 +39,26 @@ export function withApps(
   return { ...(Object.keys(longValues).length > 0 && { longValues }), definitions, ...own, apps };
 }
 
-/** The apps with their long values. Null for the record of a node that did not deploy, which says nothing about them. */
-export function appsIn(record: object): RecordedApps | null {
-  if (!hasApps(record)) return null;
-  const { definitions = [], apps, longValues } = record;
+/** The apps with their long values. Null for the recovery file of a node that did not deploy, which says nothing about them. */
+export function appsIn(recoveryState: object): RecordedApps | null {
+  if (!hasApps(recoveryState)) return null;
+  const { definitions = [], apps, longValues } = recoveryState;
   const expand = (kept: Kept) => (typeof kept === 'string' ? (longValues?.[kept] ?? kept) : kept);
   return { definitions, apps: mapValues(apps, expand) };
 }
 
 function hasApps(
-  record: object,
-): record is RecordedApps & { readonly longValues?: { readonly [hash: string]: Kept } } {
-  return 'apps' in record;
+  recoveryState: object,
+): recoveryState is RecordedApps & { readonly longValues?: { readonly [hash: string]: Kept } } {
+  return 'apps' in recoveryState;
 }
 
 function mapValues(apps: readonly RecordedApp[], map: (kept: Kept) => Kept): readonly RecordedApp[] {
   return apps.map((app) => ({ ...app, values: app.values.map((one) => ({ ...one, kept: map(one.kept) })) }));
 }
 
-export function decisionsIn(record: LocalState) {
-  return appsIn(record)?.apps.map((app) => [
+export function decisionsIn(recoveryState: LocalState) {
+  return appsIn(recoveryState)?.apps.map((app) => [
     app.name,
     app.digest,
     app.hold,

@@ -1,18 +1,18 @@
 /**
  * Prepares the apps in the database of a backup.
  *
- * A backup does not know what the services have run since, but the record of the replaced node does. So an app that has taken anything
- * newer from the grove is revived from that record, as in a healing: it keeps what it ran, and what waited goes on waiting.
- * Without a record the machine may be another one, on which no command has run yet. Each app then runs once, as `outdated-backup.ts` says.
+ * A backup does not know what the services have run since, but the recovery file of the replaced node does. So an app that has taken anything
+ * newer from the grove is revived from that recovery file, as in a healing: it keeps what it ran, and what waited goes on waiting.
+ * Without a recovery file the machine may be another one, on which no command has run yet. Each app then runs once, as `outdated-backup.ts` says.
  */
 
 import type { RejoinRoute } from '../../../ports/store-care.ts';
 import { confirmedVersion, isLater } from '../../../protocol/index.ts';
-import type { NodeRecord } from '../../../store/healing/node-record.ts';
+import type { RecoveryState } from '../../../store/healing/recovery-state.ts';
 import { holdApps } from '../../../store/healing/restore-state.ts';
 import type { DeployNodeStore } from '../../store/index.ts';
-import type { RecordedApp } from '../ports/app-record.ts';
-import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
+import type { RecordedApp } from '../ports/recorded-app.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import { restoredAtNote, restoreNote } from '../ports/restore-notes.ts';
 import { afterRestore, isRunFor } from '../rules/index.ts';
 import { restoreApps, unconfirmedIn } from './heal-apps.ts';
@@ -35,17 +35,17 @@ export function markAppsRestored(store: DeployNodeStore, at: string): readonly s
 }
 
 // g[impl window.restored-in-place]
-/** Follows `markAppsRestored`. `record`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
-export function keepWhatRan(store: DeployNodeStore, record: NodeRecord): readonly string[] {
+/** Follows `markAppsRestored`. `recoveryState`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
+export function keepWhatRan(store: DeployNodeStore, recoveryState: RecoveryState): readonly string[] {
   const restore = store.note(restoreNote);
   const lostApps = store.note(lostAppsNote);
-  if (restore == null || !('way' in record) || !canCatchUp(store, record.way)) return [];
-  // Release 0.6.0 wrote this field while its record did not tell what the services had run.
-  if ('restore' in record) return [];
-  const recorded = appsIn(record);
+  if (restore == null || !('way' in recoveryState) || !canCatchUp(store, recoveryState.way)) return [];
+  // Release 0.6.0 wrote this field while its recovery file did not tell what the services had run.
+  if ('restore' in recoveryState) return [];
+  const recorded = appsIn(recoveryState);
   if (recorded === null) return [];
   store.keepNotes(restoreNote.of({ ...restore, hasRecord: true }));
-  // The record knows no more than the backup about an app that has not worked since an earlier restore.
+  // The recovery file knows no more than the backup about an app that has not worked since an earlier restore.
   const unknown = new Set(recorded.apps.flatMap(({ name, restored }) => (restored ? name : [])));
   for (const { definition, phase } of store.apps.apps()) {
     const { confirmed } = recorded.apps.find(({ name }) => name === definition.name) ?? {};
@@ -61,13 +61,13 @@ export function keepWhatRan(store: DeployNodeStore, record: NodeRecord): readonl
   restoreApps(store, { definitions: local, apps: [...saved.values()] }, true, restore.at);
   // Below the recorded version, the backup's values would look like a change.
   // That version becomes no floor, because an operator may restore nodes to give up its whole term.
-  holdApps(store, { ...record.way, backupSeq: restore.seq });
+  holdApps(store, { ...recoveryState.way, backupSeq: restore.seq });
   // An unconfirmed change may be what keeps that version away, and is then undone as in a healing.
   store.keepNotes(unconfirmedAppsNote.of(unconfirmedIn(recorded).filter(({ name }) => saved.has(name))));
   return ahead.map(({ name }) => name);
 }
 
-/** Catching up needs a peer to send the recorded version, and a record at least as recent as the backup. */
+/** Catching up needs a peer to send the recorded version, and a recovery file at least as recent as the backup. */
 function canCatchUp(store: DeployNodeStore, way: RejoinRoute): boolean {
   const inForce = store.inForce();
   return (

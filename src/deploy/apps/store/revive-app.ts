@@ -1,5 +1,5 @@
 /**
- * Gives an app that was created again the state that the record has of it.
+ * Gives an app that was created again the state that the recovery file has of it.
  *
  * The machine still runs what the app put there. So the app must not begin as a new one, whose first failure would take the service
  * away with `on_first_undo`. It gets its last good values back, and its first run is a repair, as after a restore. Whatever the grove has
@@ -13,9 +13,9 @@ import { healingNote } from '../../../ports/index.ts';
 import { assert } from '../../../protocol/index.ts';
 import type { Connection } from '../../../store/database.ts';
 import { type Declared, write } from '../../../store/write-needs.ts';
-import type { RecordedApp } from '../ports/app-record.ts';
-import { lostAppsNote, unconfirmedAppsNote } from '../ports/app-record.ts';
 import type { AppChange, AppRow, AppStore } from '../ports/app-store.ts';
+import type { RecordedApp } from '../ports/recorded-app.ts';
+import { lostAppsNote, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import {
   type AppDefinition,
   type AppFailure,

@@ -70,7 +70,7 @@ export function windowOf(
 }
 
 // g[impl window.restored]
-/** A restore without a record has put the service back to its backup, so what the service may have run since must not wait for a window again. */
+/** A restore without a recovery file has put the service back to its backup, so what the service may have run since must not wait for a window again. */
 function mayHaveRun({ ports: { store }, windows }: WindowNeeds, row: AppRow, trigger: Trigger): boolean {
   const app = row.definition.name;
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;

@@ -14,8 +14,8 @@ import {
   titleOf,
 } from '../../../../src/simulation/world/simulated-signers.ts';
 import { heal } from '../../../../src/store/healing/heal.ts';
-import { isHealable } from '../../../../src/store/healing/node-record.ts';
-import { recordOf } from '../../../../src/store/index.ts';
+import { isHealable } from '../../../../src/store/healing/recovery-state.ts';
+import { recoveryStateOf } from '../../../../src/store/index.ts';
 import { NodeClock, type NodeOptions, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, paramOf } from './app-fixture.ts';
 
@@ -131,7 +131,7 @@ async function startFrom(image: Uint8Array) {
 function restore(backup = site.store.image(), { isInPlace = false } = {}) {
   const store = openDeployStore({ directory: ':memory:', image: backup });
   markAppsRestored(store, formatTimestamp(leader.clock.now()));
-  if (isInPlace) keepWhatRan(store, recordOf(site.store));
+  if (isInPlace) keepWhatRan(store, recoveryStateOf(site.store));
   const image = store.image();
   store.close();
   return startFrom(image);
@@ -245,9 +245,11 @@ describe('migrate', () => {
     const backup = site.store.image();
     for (const release of ['2', '3']) await deploy(release);
     expect(await restore(backup, { isInPlace: true })).toEqual(migrating('3'));
-    const record = recordOf(site.store);
+    const recoveryState = recoveryStateOf(site.store);
     const incident = { damaged: null, serial: 1, at: formatTimestamp(site.clock.now()), salt: '' };
-    const healed = isHealable(record) ? heal({ extension: deployStoreExtension, ...incident, record }) : null;
+    const healed = isHealable(recoveryState)
+      ? heal({ extension: deployStoreExtension, ...incident, recoveryState })
+      : null;
     expect(await startFrom(healed ?? expect.unreachable())).toEqual(plainly('3'));
     expect(await deploy('2')).toEqual(plainly('2'));
   });

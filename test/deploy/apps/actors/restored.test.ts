@@ -21,8 +21,8 @@ import {
   signedValue,
 } from '../../../../src/simulation/world/simulated-signers.ts';
 import { heal } from '../../../../src/store/healing/heal.ts';
-import { isHealable } from '../../../../src/store/healing/node-record.ts';
-import { type NodeRecord, recordOf } from '../../../../src/store/index.ts';
+import { isHealable } from '../../../../src/store/healing/recovery-state.ts';
+import { type RecoveryState, recoveryStateOf } from '../../../../src/store/index.ts';
 import { migrationsDirectory } from '../../../../src/store/migrate.ts';
 import {
   NodeClock,
@@ -134,17 +134,17 @@ async function startFrom(image: Uint8Array): Promise<void> {
 
 async function restore({
   forMs = minute,
-  record,
-  keepsFiles = record !== undefined,
+  recoveryState,
+  keepsFiles = recoveryState !== undefined,
 }: {
   keepsFiles?: boolean;
   forMs?: number;
-  record?: NodeRecord;
+  recoveryState?: RecoveryState;
 } = {}): Promise<void> {
   const store = openDeployStore({ directory: ':memory:', image: backup });
   markAppsRestored(store, formatTimestamp(leader.clock.now()));
   if (!keepsFiles) files = new SimulatedFiles();
-  if (record !== undefined) keepWhatRan(store, record);
+  if (recoveryState !== undefined) keepWhatRan(store, recoveryState);
   runs = [];
   await startFrom(store.image());
   store.close();
@@ -160,12 +160,12 @@ const seen = () => rollout(leader).members.find(({ label }) => label === 'node-2
 
 const interruptions = {
   'a restart': () => startFrom(site.store.image()),
-  'a second restore': () => restore({ forMs: 0, record: recordOf(site.store) }),
+  'a second restore': () => restore({ forMs: 0, recoveryState: recoveryStateOf(site.store) }),
   'a healing': () => {
-    const record = recordOf(site.store);
+    const recoveryState = recoveryStateOf(site.store);
     const incident = { at: formatTimestamp(site.clock.now()), salt: '' };
-    const healed = isHealable(record)
-      ? heal({ extension: deployStoreExtension, damaged: null, record, serial: 1, ...incident })
+    const healed = isHealable(recoveryState)
+      ? heal({ extension: deployStoreExtension, damaged: null, recoveryState, serial: 1, ...incident })
       : null;
     return startFrom(healed ?? new Uint8Array());
   },

@@ -1,5 +1,5 @@
 /**
- * The two copies of a node's record on the disk: a line with the SHA-256 of the rest, and a line of JSON.
+ * The two copies of a node's recovery file on the disk: a line with the SHA-256 of the rest, and a line of JSON.
  *
  * Each copy is overwritten in its place and flushed before the next is touched, so a power cut spoils at most one. Without a
  * rename and within its last block, a write needs no room and touches no directory. Only the blocks that differ are written, so the
@@ -20,12 +20,12 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { hashOf, readBytesUpTo, syncDirectory } from '../../files/index.ts';
 import { StoreError, withRereads, wrapErrors } from '../store-error.ts';
-import type { LocalState, NodeRecord } from './node-record.ts';
+import type { LocalState, RecoveryState } from './recovery-state.ts';
 
-export const recordFiles = ['record.1', 'record.2'] as const;
+export const recoveryFileNames = ['record.1', 'record.2'] as const;
 
 /** What the node has outside its database, and cannot make again. */
-export interface MachineRecord {
+export interface HostState {
   /** The node's private key: PKCS#8 in base64. */
   readonly key: string;
   /** The content of `apps.key` in base64. Absent until the node has sealed something. */
@@ -34,32 +34,32 @@ export interface MachineRecord {
   readonly listensEverywhere: boolean;
 }
 
-export interface StoredRecord {
-  /** Rises with each record. The database has it first, so a database with a lower one has lost writes. */
+export interface RecoveryFile {
+  /** Rises with each write. The database has it first, so a database with a lower one has lost writes. */
   readonly serial: number;
   /** The node has stopped in order, and its log is in the database file. No write can be lost then, so an older database is an operator's. */
   readonly isClosed?: true;
-  readonly machine: MachineRecord;
-  readonly node: NodeRecord;
+  readonly machine: HostState;
+  readonly node: RecoveryState;
 }
 
 const format = 'seedling-record-1';
 const nothing = Buffer.alloc(0);
 export const blockBytes = 4_096;
-const recordBytesMax = 64 * 1_048_576;
+const fileBytesMax = 64 * 1_048_576;
 
 // g[impl healing.two-copies]
-/** Of each file, in the order of `recordFiles`. Null for a copy that is missing, unreadable or damaged. */
-export function readRecords(directory: string): readonly (StoredRecord | null)[] {
-  return recordFiles.map((name) => {
+/** Of each file, in the order of `recoveryFileNames`. Null for a copy that is missing, unreadable or damaged. */
+export function readRecoveryCopies(directory: string): readonly (RecoveryFile | null)[] {
+  return recoveryFileNames.map((name) => {
     const json = jsonIn(readCopy(join(directory, name)));
     return json === null ? null : decode(json);
   });
 }
 
 /** The newest whole copy. */
-export function readRecord(directory: string): StoredRecord | null {
-  const whole = readRecords(directory).filter((record) => record !== null);
+export function readRecoveryFile(directory: string): RecoveryFile | null {
+  const whole = readRecoveryCopies(directory).filter((recoveryFile) => recoveryFile !== null);
   return whole.sort((left, right) => right.serial - left.serial)[0] ?? null;
 }
 
@@ -67,21 +67,21 @@ export function readRecord(directory: string): StoredRecord | null {
  * Waits for the disk on another thread. After a failed write, pass `all`: the system's cache may then have blocks that the disk lacks.
  * Rejects with the errors of the file system.
  */
-export async function writeRecord(
+export async function writeRecoveryFile(
   directory: string,
-  record: StoredRecord,
+  recoveryFile: RecoveryFile,
   blocks: 'all' | 'changed' = 'all',
 ): Promise<void> {
-  const json = encode(record);
+  const json = encode(recoveryFile);
   const text = Buffer.from(`${headOf(json)}\n${json}\n`);
-  if (text.length > recordBytesMax)
+  if (text.length > fileBytesMax)
     throw new StoreError(
       'io',
-      `the definitions and values of the apps take more than ${recordBytesMax} bytes: remove some apps`,
+      `the definitions and values of the apps take more than ${fileBytesMax} bytes: remove some apps`,
     );
   const bytes = Buffer.alloc(Math.ceil(text.length / blockBytes) * blockBytes, '\n');
   text.copy(bytes);
-  const copies = recordFiles
+  const copies = recoveryFileNames
     .map((name) => join(directory, name))
     .map((path) => ({ path, held: readCopy(path) }));
   // A damaged copy is written first: until then the other one is the only one.
@@ -89,14 +89,17 @@ export async function writeRecord(
   for (const { path, held } of copies) await overwrite(path, bytes, blocks === 'all' ? nothing : held);
 }
 
-function encode({ node: whole, ...rest }: StoredRecord): string {
+function encode({ node: whole, ...rest }: RecoveryFile): string {
   const { longValues, ...node } = { longValues: {}, ...whole };
   return JSON.stringify({ longValues, node, ...rest });
 }
 
-function decode(json: string): StoredRecord {
-  const { longValues = {}, ...record } = JSON.parse(json) as StoredRecord & Pick<LocalState, 'longValues'>;
-  return Object.keys(longValues).length === 0 ? record : { ...record, node: { longValues, ...record.node } };
+function decode(json: string): RecoveryFile {
+  const { longValues = {}, ...recoveryFile } = JSON.parse(json) as RecoveryFile &
+    Pick<LocalState, 'longValues'>;
+  return Object.keys(longValues).length === 0
+    ? recoveryFile
+    : { ...recoveryFile, node: { longValues, ...recoveryFile.node } };
 }
 
 async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<void> {
@@ -104,7 +107,7 @@ async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<voi
   try {
     const { size } = fstatSync(file);
     fchmodSync(file, 0o600);
-    // Write the last block first: if a full disk cannot grow the file, the old record stays intact.
+    // Write the last block first: if a full disk cannot grow the file, the old recovery file stays intact.
     for (let at = bytes.length - blockBytes; at >= 0; at -= blockBytes) {
       const block = bytes.subarray(at, at + blockBytes);
       if (block.equals(held.subarray(at, at + blockBytes))) continue;
@@ -121,7 +124,7 @@ async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<voi
 
 /** Empty for a file that is missing or unreadable. */
 function readCopy(path: string): Buffer {
-  const read = () => readBytesUpTo(path, Math.min(statSync(path).size, recordBytesMax));
+  const read = () => readBytesUpTo(path, Math.min(statSync(path).size, fileBytesMax));
   try {
     return Buffer.from(withRereads(() => wrapErrors(path, read)));
   } catch (error) {

@@ -1,4 +1,4 @@
-/** What the node's record has of an app. */
+/** What the node's recovery file has of an app. */
 
 import { declareNote } from '../../../ports/index.ts';
 import type {
@@ -16,7 +16,7 @@ export interface RecordedValue {
   readonly isSecret: boolean;
   /** The value was set on this machine, and follows no param of the grove. */
   readonly isOwn: boolean;
-  /** The last good value and the wanted one. A record of 0.4.0 may have only their hash. */
+  /** The last good value and the wanted one. A recovery file of 0.4.0 may have only their hash. */
   readonly kept: { readonly good: string | null; readonly wanted: string | null } | string;
 }
 
@@ -56,7 +56,7 @@ export interface RecordedApp extends Pick<AppFacts, 'confirmed' | 'migratesAfter
   readonly values: readonly RecordedValue[];
 }
 
-/** Apps that wait for their definition: signed ones, and local ones of a record of 0.4.0. */
+/** Apps that wait for their definition: signed ones, and local ones of a recovery file of 0.4.0. */
 export const lostAppsNote = declareNote<readonly RecordedApp[] | null>('lostApps', null);
 /** The apps that had an unconfirmed change, until it is undone or the app is back. */
 export const unconfirmedAppsNote = declareNote<readonly RecordedApp[] | null>('unconfirmedApps', null);

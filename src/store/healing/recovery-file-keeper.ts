@@ -1,13 +1,13 @@
 /**
- * Decides when the record is written.
+ * Decides when the recovery file is written.
  *
- * A record that lags lets a damaged member fall back to an older version, and each write wears an SD card. Falling back does harm
- * only when an app has used the newer version, so an app asks for the record before it runs. Otherwise the first change after a calm
+ * A recovery file that lags lets a damaged member fall back to an older version, and each write wears an SD card. Falling back does harm
+ * only when an app has used the newer version, so an app asks for the recovery file before it runs. Otherwise the first change after a calm
  * time is written at once, and a burst of changes when it has ended. A budget bounds the writes of a grove that never calms down.
- * Only decisions (a join, a removal, a definition, a hold, a key, the verdict on a change) do not wait for the budget. Making the record reads the payload and every
+ * Only decisions (a join, a removal, a definition, a hold, a key, the verdict on a change) do not wait for the budget. Making the recovery file reads the payload and every
  * app, so it is made only when a write is due or a decision may have been stored.
  *
- * What must always hold: the record is never ahead of the database on the disk, never behind the files of an app, and no write to the
+ * What must always hold: the recovery file is never ahead of the database on the disk, never behind the files of an app, and no write to the
  * disk happens in the turn of the event loop that carries a payload.
  */
 
@@ -20,11 +20,11 @@ import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
 import { StoreError, toStoreError, withRereads } from '../store-error.ts';
 import { flushLog, logBytes } from './log-file.ts';
-import { hasLocalState, recordOf } from './node-record.ts';
-import { type MachineRecord, readRecords, type StoredRecord, writeRecord } from './record-files.ts';
+import { type HostState, type RecoveryFile, readRecoveryCopies, writeRecoveryFile } from './recovery-file.ts';
+import { hasLocalState, recoveryStateOf } from './recovery-state.ts';
 import { withRewoundLog } from './reserve.ts';
 
-interface RecordKeeperParts {
+interface KeeperParts {
   readonly directory: string;
   readonly clock: Clock;
   readonly warn: StoreLog;
@@ -35,7 +35,7 @@ interface RecordKeeperParts {
   readonly written: () => void;
 }
 
-type Content = Pick<StoredRecord, 'machine' | 'node'>;
+type Content = Pick<RecoveryFile, 'machine' | 'node'>;
 
 const lookAfterMs = 100;
 /** Looks take at most this share of the processor, however many apps a node has. */
@@ -49,14 +49,14 @@ const retryMsMin = 5_000;
 const retryMsMax = 60_000;
 
 // g[impl healing.seldom]
-export class RecordKeeper {
+export class RecoveryFileKeeper {
   /** Also while it is being written. */
-  newest: StoredRecord | null;
+  newest: RecoveryFile | null;
   /** Why the last write has failed; null after one that has succeeded, and during `repair`. */
   failure: string | null = null;
   #retryMs = retryMsMin;
-  readonly #parts: RecordKeeperParts;
-  #machine: (() => MachineRecord) | null = null;
+  readonly #parts: KeeperParts;
+  #machine: (() => HostState) | null = null;
   /** The JSON of the content that both copies have; empty when that is not known. */
   #onDisk = '';
   #seen = { changes: -1, json: '' };
@@ -72,13 +72,13 @@ export class RecordKeeper {
   /** One write serves all apps that ask before it begins. */
   #asked: Promise<void> | null = null;
 
-  constructor(parts: RecordKeeperParts, found: StoredRecord | null) {
+  constructor(parts: KeeperParts, found: RecoveryFile | null) {
     this.#parts = parts;
     this.newest = found;
   }
 
   /** Resolves when both copies are current, or could not be written. */
-  begin(machine: () => MachineRecord): Promise<void> {
+  begin(machine: () => HostState): Promise<void> {
     this.#machine = machine;
     return this.repair();
   }
@@ -89,7 +89,7 @@ export class RecordKeeper {
     this.failure = null;
     return this.#inTurn(async () => {
       const serial = this.#parts.store()?.note(recordSerialNote);
-      const copies = readRecords(this.#parts.directory);
+      const copies = readRecoveryCopies(this.#parts.directory);
       const [first] = copies;
       const isSound = first && copies.every((copy) => copy && copy.serial === serial && !copy.isClosed);
       this.#onDisk =
@@ -101,8 +101,8 @@ export class RecordKeeper {
   }
 
   // g[impl healing.before-files]
-  /** See `StoreCare.record`. */
-  record(): Promise<void> | null {
+  /** See `StoreCare.saveRecoveryFile`. */
+  saveRecoveryFile(): Promise<void> | null {
     if (this.#parts.store() === null) return null;
     this.#asked ??= new Promise((resolve) => this.#parts.clock.setTimeout(resolve, 0)).then(() =>
       this.#inTurn(() => {
@@ -132,7 +132,7 @@ export class RecordKeeper {
     else this.touch();
   }
 
-  /** Whether a version gives the node another role or term than its record has, removes it, or takes it back. */
+  /** Whether a version gives the node another role or term than its recovery file has, removes it, or takes it back. */
   changesPlace({ role, revokesUs, version }: PayloadCommit): boolean {
     const node = this.newest?.node;
     if (node === undefined || !('way' in node)) return true;
@@ -158,7 +158,7 @@ export class RecordKeeper {
     const { directory } = this.#parts;
     return this.#inTurn(async () => {
       if (hasLocalState(this.newest?.node) && logBytes(directory) === null)
-        await writeRecord(directory, { ...this.newest, isClosed: true });
+        await writeRecoveryFile(directory, { ...this.newest, isClosed: true });
     });
   }
 
@@ -206,7 +206,7 @@ export class RecordKeeper {
     if (changes !== this.#seen.changes) {
       this.#content = {
         machine: this.#machine(),
-        node: withRereads(() => recordOf(store, this.#parts.hasToken)),
+        node: withRereads(() => recoveryStateOf(store, this.#parts.hasToken)),
       };
       this.#seen = { changes, json: JSON.stringify(this.#content) };
     }
@@ -221,11 +221,11 @@ export class RecordKeeper {
     const { json } = this.#seen;
     const { recording, space } = store;
     const serial = withRewoundLog(space, () => recording.raiseSerial(this.newest?.serial ?? 0));
-    const record = { serial, ...this.#content };
+    const recoveryFile = { serial, ...this.#content };
     const blocks = this.#onDisk === '' ? 'all' : 'changed';
-    this.newest = record;
+    this.newest = recoveryFile;
     await flushLog(directory);
-    await writeRecord(directory, record, blocks);
+    await writeRecoveryFile(directory, recoveryFile, blocks);
     this.#onDisk = json;
     this.failure = null;
     this.#retryMs = retryMsMin;
@@ -249,7 +249,7 @@ export class RecordKeeper {
   }
 }
 
-/** The parts of a record that come from a decision, and without which a healed node would act against it or stay away. */
+/** The parts of a recovery file that come from a decision, and without which a healed node would act against it or stay away. */
 function decisionsIn(content: Content | null, extension: StoreExtension | undefined): string {
   const node = content?.node;
   if (!hasLocalState(node)) return node?.is ?? '';
