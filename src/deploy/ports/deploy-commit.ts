@@ -1,6 +1,6 @@
 /** What deploying writes in the transaction of a version. */
 import type { PayloadCommit } from '../../ports/store.ts';
-import type { RecordStep } from '../releases/ports/release-store.ts';
+import type { ReleaseLogStep } from '../releases/ports/release-store.ts';
 import type { StoredScope } from './deploy-store.ts';
 
 export interface DeployCommit extends PayloadCommit {
@@ -10,7 +10,7 @@ export interface DeployCommit extends PayloadCommit {
   readonly restartedApps?: readonly string[];
   /** The apps whose hold this payload ends. */
   readonly resumedApps?: readonly string[];
-  readonly releases?: RecordStep | undefined;
+  readonly releases?: ReleaseLogStep | undefined;
   /** For leaders: what the version touched. */
   readonly scope?: StoredScope | undefined;
 }

@@ -13,7 +13,7 @@ import { decisionsIn, withApps } from '../apps/store/recorded-apps.ts';
 import { revivingApps } from '../apps/store/revive-app.ts';
 import type { DeployCommit } from '../ports/deploy-commit.ts';
 import type { DeployTables } from '../ports/deploy-store.ts';
-import { releasesTable } from '../releases/store/release-records.ts';
+import { releasesTable } from '../releases/store/release-logs.ts';
 import { scopesTable } from '../rollouts/store/version-scopes.ts';
 
 export type DeployNodeStore = NodeStore & DeployTables;

@@ -4,7 +4,7 @@ import type { ValueSource } from '../../../operator/settings/types.ts';
 import type { FetchProgress, NextSteps } from '../../../protocol/index.ts';
 import type { ShownSigners } from '../../../protocol/signers/reported-signers.ts';
 import type { FleetState } from '../../../text/fleet-words.ts';
-import type { AppRecord } from '../../rules.ts';
+import type { ReleaseLog } from '../../rules.ts';
 
 interface Named {
   readonly fingerprint: string;
@@ -50,7 +50,7 @@ export interface Release extends JudgedRelease {
 }
 
 export interface RecordedReleases {
-  readonly record: AppRecord;
+  readonly releaseLog: ReleaseLog;
   /** True if the version is known to assign the app as the stored version before it did. */
   isUnchangedIn?(seq: number): boolean;
   /** The signed text of a release, if possible the one with this `valueDigest`. */

@@ -3,7 +3,7 @@
 import { type KnownReport, listedApp, listedAppsOf } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
 import type { DeployStore } from '../../ports.ts';
-import { noAppRecord, oldestOpenSeq, troublesOf, type Witness, witnessOf } from '../../rules.ts';
+import { emptyReleaseLog, oldestOpenSeq, troublesOf, type Witness, witnessOf } from '../../rules.ts';
 import { reportedDefinitions } from './reported-definitions.ts';
 
 export interface ReportSources {
@@ -18,7 +18,7 @@ export function witnessesOf(
   app: string,
 ): ReadonlyMap<string, Witness> {
   const definitionFor = reportedDefinitions(store, current);
-  const oldestSeq = oldestOpenSeq(store.releases.record(app) ?? noAppRecord, app, current);
+  const oldestSeq = oldestOpenSeq(store.releases.releaseLog(app) ?? emptyReleaseLog, app, current);
   const reports = current.members.flatMap(({ fp }) => {
     const report = reportOf(fp)?.report;
     // A restored leader does not know what a later version has assigned.

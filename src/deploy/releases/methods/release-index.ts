@@ -1,7 +1,7 @@
 /**
  * Names the releases of apps. A release is a signed definition, and its name is the version that first published it.
  *
- * The leader's record has most names. A stored version is read only if it may have brought a release that the record does not name for it.
+ * The leader's release log has most names. A stored version is read only if it may have brought a release that the log does not name for it.
  * The page asks every few seconds, so such a version is read once, and the names are put together once for each version in force.
  */
 import { allHeads } from '../../../../actors/index.ts';
@@ -23,7 +23,7 @@ import type { DeployView } from '../../method.ts';
 import type { DeployStore } from '../../ports.ts';
 import type { ReleaseName } from '../../rules.ts';
 import { appChangesAt } from '../actors/app-changes-at.ts';
-import { originOf } from '../actors/release-record.ts';
+import { originOf } from '../actors/keep-release-log.ts';
 
 interface StoredDefinition {
   readonly param: string;
@@ -34,7 +34,7 @@ interface StoredDefinition {
 
 interface IndexedRelease extends Omit<StoredDefinition, 'valueDigest'> {
   readonly sinceSeq: number;
-  /** The oldest stored version with the definition. Absent when only the record knows the release. A tried release has `valueDigest`. */
+  /** The oldest stored version with the definition. Absent when only the log knows the release. A tried release has `valueDigest`. */
   stored?: { readonly seq: number; readonly valueDigest?: string } | undefined;
 }
 
@@ -72,7 +72,7 @@ export async function releaseIndex({ store, system, clock }: DeployView): Promis
   };
   const recorded = store.releases
     .apps()
-    .flatMap((app) => store.releases.record(app)?.names.map((name) => ({ app, name })) ?? []);
+    .flatMap((app) => store.releases.releaseLog(app)?.names.map((name) => ({ app, name })) ?? []);
   const recordedAt = groupedBy(recorded, ({ name }) => name.seq);
   const [turns, read] = [turnsOn(clock), new Map<string, StoredDefinition | null>()];
   let previousSeq = 0;

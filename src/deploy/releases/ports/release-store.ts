@@ -1,30 +1,30 @@
-/** Stores the leader's record of releases. */
-import type { AppRecord } from '../../rules.ts';
+/** Stores the leader's release log. */
+import type { ReleaseLog } from '../../rules.ts';
 
-export interface RecordProgress {
-  /** The last version that the record has taken in. */
+export interface ReleaseLogProgress {
+  /** The last version that the log has taken in. */
   readonly seq: number;
   readonly hash: string;
   /** The apps with a release in force that most of its members have yet to run. */
   readonly undecided: readonly string[];
 }
 
-/** What one version changes in the record. */
-export interface RecordStep {
-  readonly progress: RecordProgress;
+/** What one version changes in the log. */
+export interface ReleaseLogStep {
+  readonly progress: ReleaseLogProgress;
   /** `texts`: the version's signed texts, by `valueDigest`. A text is stored for as long as an entry names it. */
   readonly apps: readonly {
     readonly app: string;
-    readonly record: AppRecord;
+    readonly releaseLog: ReleaseLog;
     readonly texts: ReadonlyMap<string, string>;
   }[];
 }
 
 export interface ReleaseStore {
-  progress(): RecordProgress | null;
+  progress(): ReleaseLogProgress | null;
   apps(): readonly string[];
-  record(app: string): AppRecord | null;
+  releaseLog(app: string): ReleaseLog | null;
   text(app: string, valueDigest: string): string | null;
   /** One transaction, which a power cut may lose. */
-  keep(step: RecordStep): void;
+  keep(step: ReleaseLogStep): void;
 }

@@ -2,7 +2,7 @@
  * The releases that one app has had at one place, and what became of each. A rollback chooses from this list.
  *
  * The grove's history says what was published, but only the place's members know what ran. A report tells that only while the
- * member is at rest: a trial or a new value hides it again. So the record collects the members' outcomes while a release is in force,
+ * member is at rest: a trial or a new value hides it again. So the log collects the members' outcomes while a release is in force,
  * and judges the release when a version replaces it.
  *
  * An entry is "listed" if its release has worked, or may have. The other entries only say why a rollback passes over them.
@@ -148,7 +148,7 @@ export function withoutReports(place: PlaceRecord, seq: number): PlaceRecord {
   return { ...place, entries, inForce: inForce && { ...inForce, isUnclear: true } };
 }
 
-/** The part of the record that a lower level begins with. A failure here need not have been a failure there. */
+/** The part of the log that a lower level begins with. A failure here need not have been a failure there. */
 export function inherited(place: PlaceRecord): PlaceRecord {
   const { inForce } = place;
   const entries = entriesAt(place).filter((one) => isListedRelease(one) || one.digest === inForce?.digest);
@@ -193,7 +193,7 @@ interface PlaceVersion {
 }
 
 // i[impl release.record]
-/** The record after a version. */
+/** The log after a version. */
 export function withVersion(place: PlaceRecord, version: PlaceVersion): PlaceRecord {
   const { release, tried, membersCount, isRollback, keepsTrial } = version;
   const stays = release?.digest === place.inForce?.digest;

@@ -59,7 +59,7 @@ export async function progressOf(
   const repeated = places !== undefined && { repeated: { payload: meant, places } };
   const progress =
     retry === undefined ? judgeChange({ before, after, ...repeated }, now) : judgeRetry(retry, now, meant);
-  // The record of releases is made from reports, so a killed leader must still know what it has told the operator.
+  // The release log is made from reports, so a killed leader must still know what it has told the operator.
   if (progress.state !== 'waiting' && usesApps(payload)) system.saveReports();
   // A node that stops closes its links itself, and its members then look as if they had been off before the publish.
   const life = system.supervisor.getSnapshot();

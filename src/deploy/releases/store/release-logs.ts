@@ -4,16 +4,16 @@ import type { DamageReport } from '../../../store/damage.ts';
 import type { Connection } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import { type Declared, reads, write } from '../../../store/write-needs.ts';
-import { type AppRecord, recordedEntries } from '../../rules.ts';
-import type { RecordProgress, RecordStep, ReleaseStore } from '../ports/release-store.ts';
+import { type ReleaseLog, recordedEntries } from '../../rules.ts';
+import type { ReleaseLogProgress, ReleaseLogStep, ReleaseStore } from '../ports/release-store.ts';
 
 /** `put` and `clear` are part of the caller's transaction. */
 export interface ReleasesTable extends Declared<ReleaseStore> {
-  put(step: RecordStep): void;
+  put(step: ReleaseLogStep): void;
   clear(): void;
 }
 
-/** The records of apps that are set nowhere any more. The oldest go first. */
+/** The logs of apps that are set nowhere any more. The oldest go first. */
 const endedAppsMax = 64;
 
 export function releasesTable(connection: Connection, damage: DamageReport): ReleasesTable {
@@ -45,20 +45,20 @@ export function releasesTable(connection: Connection, damage: DamageReport): Rel
       () => app,
       ({ json }) => parseJson<Row>(json, connection.path),
     )[0] ?? null;
-  const put = ({ progress, apps }: RecordStep) => {
+  const put = ({ progress, apps }: ReleaseLogStep) => {
     replace.run('', null, JSON.stringify(progress));
-    for (const { app, record, texts } of apps) {
-      replace.run(app, texts.size === 0 ? progress.seq : null, JSON.stringify(record));
+    for (const { app, releaseLog: log, texts } of apps) {
+      replace.run(app, texts.size === 0 ? progress.seq : null, JSON.stringify(log));
       for (const [digest, text] of texts) insertText.run(app, digest, text);
-      pruneTexts.run(app, JSON.stringify(recordedEntries(record).map(({ valueDigest }) => valueDigest)));
+      pruneTexts.run(app, JSON.stringify(recordedEntries(log).map(({ valueDigest }) => valueDigest)));
     }
     if (apps.length > 0) for (const { app } of pruneEnded.all()) pruneTexts.run(app, '[]');
   };
   return {
     ...reads({
-      progress: () => read<RecordProgress>(''),
+      progress: () => read<ReleaseLogProgress>(''),
       apps: () => selectApps.all().map(({ app }) => app),
-      record: (app: string) => read<AppRecord>(app),
+      releaseLog: (app: string) => read<ReleaseLog>(app),
       text: (app: string, digest: string) => selectText.get(app, digest)?.value ?? null,
     }),
     keep: write('plain', (step) => connection.writeUnflushed(() => put(step))),

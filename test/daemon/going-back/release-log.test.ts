@@ -1,7 +1,7 @@
-/** The leader's record of releases, in the situations that random histories lack or seldom reach. */
+/** The leader's release log, in the situations that random histories lack or seldom reach. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { readFleet } from '../../../src/deploy/apps/methods/read-fleet.ts';
-import { completeRecord } from '../../../src/deploy/releases/actors/release-record.ts';
+import { completeReleaseLog } from '../../../src/deploy/releases/actors/keep-release-log.ts';
 import { releasesOf } from '../../../src/deploy/releases/methods/releases.ts';
 import { progressOf } from '../../../src/deploy/rollouts/methods/version-progress.ts';
 import { operator } from '../../actors/test-grove.ts';
@@ -183,7 +183,7 @@ it('a former leader takes in the versions that have replaced its own after a tak
   for (const number of [1, ...places.sites]) await sites.node(number).stop();
   sites.start(2);
   sites.leaderNumber = 2;
-  // The new leader reaches the number of the record's last version, with other content.
+  // The new leader reaches the number of the log's last version, with other content.
   await sites.publish({ kind: 'take-over' });
   await sites.publish({ kind: 'republish' });
   for (const number of [1, ...places.sites]) sites.start(number);
@@ -298,7 +298,8 @@ it('after a handover the list comes from the history, and a rollback says that i
 });
 
 describe('a new leader whose history takes several turns', () => {
-  const walk = () => completeRecord(sites.leader.store, () => sites.leader.system.membership?.version.hash);
+  const walk = () =>
+    completeReleaseLog(sites.leader.store, () => sites.leader.system.membership?.version.hash);
 
   beforeEach(async () => {
     const set = (name: string, value: string) =>
@@ -336,7 +337,7 @@ describe('a new leader whose history takes several turns', () => {
     const paused = walk();
     expect(paused.next().done).toBe(false);
     const change = { kind: 'params', set: [], unset: ['count'] } as const;
-    // Unlike `request`, `ask` does not complete the record first.
+    // Unlike `request`, `ask` does not complete the log first.
     const answer = vi.fn();
     system.ask(
       { type: 'publish', requestId: 'meanwhile', change, expectSeq: null, force: false, actor: operator },
