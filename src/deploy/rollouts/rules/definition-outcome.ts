@@ -2,7 +2,7 @@
 import { isBeforeChange, meaningOf, paramOfApp, shortDigest } from '../../../protocol/index.ts';
 import type { ListedApp } from '../../../protocol/reports/report-apps.ts';
 import type { AppTrouble } from '../../../protocol/reports/report-details.ts';
-import type { Witness } from '../../releases/rules/place-record.ts';
+import type { Witness } from '../../releases/rules/scope-releases.ts';
 import { blamesAny } from './app-troubles.ts';
 
 interface DefinitionOutcome {

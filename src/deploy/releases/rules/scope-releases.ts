@@ -27,7 +27,7 @@ export interface ReleaseEntry extends SignedRelease {
   readonly workedSeq?: number;
 }
 
-export interface PlaceRecord {
+export interface ScopeReleases {
   /** Oldest first, with the release in force. */
   readonly entries: readonly ReleaseEntry[];
   readonly inForce?: Outcomes | undefined;
@@ -80,7 +80,7 @@ function isRuledOut(standing: ReleaseEntry['standing']): boolean {
  * The newest listed entry that is not in force, the listed entry before it, and the entries after it, newest first.
  * A known failure rules out an unknown entry.
  */
-export function wayBack(place: PlaceRecord, knownFailures: readonly string[] = []) {
+export function wayBack(place: ScopeReleases, knownFailures: readonly string[] = []) {
   const others = entriesAt(place).filter(({ digest }) => digest !== place.inForce?.digest);
   const listed = others.filter(
     ({ standing, digest }) =>
@@ -93,18 +93,18 @@ export function wayBack(place: PlaceRecord, knownFailures: readonly string[] = [
 }
 
 /** The entries. Once the release in force has failed, the release to which its members went back is listed too. */
-export function entriesAt(place: PlaceRecord): readonly ReleaseEntry[] {
+export function entriesAt(place: ScopeReleases): readonly ReleaseEntry[] {
   const digest = fallbackAt(place)?.digest;
   return place.entries.map((entry) => (entry.digest === digest ? { ...entry, standing: 'worked' } : entry));
 }
 
-function fallbackAt(place: PlaceRecord): Outcomes['fallback'] {
+function fallbackAt(place: ScopeReleases): Outcomes['fallback'] {
   const entry = place.entries.find(({ digest }) => digest === place.inForce?.digest);
   return entry && standingAt(place, entry) === 'failed' ? place.inForce?.fallback : undefined;
 }
 
 /** Adds what the place's members report now. A member that has run the release keeps that outcome. */
-export function withReports(place: PlaceRecord, members: readonly PlaceMember[]): PlaceRecord {
+export function withReports(place: ScopeReleases, members: readonly PlaceMember[]): ScopeReleases {
   const running = groupedBy(members, ({ runs }) => runs);
   const entries = place.entries.map((entry): ReleaseEntry => {
     const seqs = running.get(shortDigest(entry.digest))?.map(({ seq }) => seq ?? 0) ?? [];
@@ -117,7 +117,7 @@ export function withReports(place: PlaceRecord, members: readonly PlaceMember[])
   return { ...place, entries, inForce: place.inForce && addOutcomes(place.inForce, place, members) };
 }
 
-function addOutcomes(known: Outcomes, { entries }: PlaceRecord, members: readonly PlaceMember[]): Outcomes {
+function addOutcomes(known: Outcomes, { entries }: ScopeReleases, members: readonly PlaceMember[]): Outcomes {
   const digest = shortDigest(known.digest);
   const labels = (field: keyof Witness) =>
     members.filter((one) => one[field] === digest).map((one) => one.label);
@@ -140,7 +140,7 @@ function addOutcomes(known: Outcomes, { entries }: PlaceRecord, members: readonl
 
 // i[impl release.completed]
 /** Notes that the release was in force in the version `seq`, whose reports this leader has not seen. */
-export function withoutReports(place: PlaceRecord, seq: number): PlaceRecord {
+export function withoutReports(place: ScopeReleases, seq: number): ScopeReleases {
   const { inForce } = place;
   const entries = place.entries.map((one) =>
     one.digest === inForce?.digest ? { ...one, workedSeq: seq } : one,
@@ -149,14 +149,14 @@ export function withoutReports(place: PlaceRecord, seq: number): PlaceRecord {
 }
 
 /** The part of the log that a lower level begins with. A failure here need not have been a failure there. */
-export function inherited(place: PlaceRecord): PlaceRecord {
+export function inherited(place: ScopeReleases): ScopeReleases {
   const { inForce } = place;
   const entries = entriesAt(place).filter((one) => isListedRelease(one) || one.digest === inForce?.digest);
   return { entries, inForce };
 }
 
 /** Keeps only the outcomes of the members with these labels. */
-export function withOutcomesOf(place: PlaceRecord, labels: ReadonlySet<string>): PlaceRecord {
+export function withOutcomesOf(place: ScopeReleases, labels: ReadonlySet<string>): ScopeReleases {
   const { inForce } = place;
   if (inForce === undefined) return place;
   const kept = (some: readonly string[]) => some.filter((label) => labels.has(label));
@@ -164,7 +164,7 @@ export function withOutcomesOf(place: PlaceRecord, labels: ReadonlySet<string>):
 }
 
 /** Further reports can still change the standing of the release in force. */
-export function isUndecided({ inForce }: PlaceRecord): boolean {
+export function isUndecided({ inForce }: ScopeReleases): boolean {
   return (
     inForce !== undefined && inForce.membersCount > 0 && 2 * inForce.ranOn.length <= inForce.membersCount
   );
@@ -172,7 +172,7 @@ export function isUndecided({ inForce }: PlaceRecord): boolean {
 
 // i[impl release.record]
 /** The standing that an entry has, or would get if a version replaced it now. */
-export function standingAt({ inForce }: PlaceRecord, entry: ReleaseEntry): ReleaseEntry['standing'] {
+export function standingAt({ inForce }: ScopeReleases, entry: ReleaseEntry): ReleaseEntry['standing'] {
   if (inForce?.digest !== entry.digest) return entry.standing;
   const { ranOn, failedOn, membersCount, isUnclear } = inForce;
   if (ranOn.length >= Math.max(1, failedOn.length)) return 'worked';
@@ -194,7 +194,7 @@ interface PlaceVersion {
 
 // i[impl release.record]
 /** The log after a version. */
-export function withVersion(place: PlaceRecord, version: PlaceVersion): PlaceRecord {
+export function withVersion(place: ScopeReleases, version: PlaceVersion): ScopeReleases {
   const { release, tried, membersCount, isRollback, keepsTrial } = version;
   const stays = release?.digest === place.inForce?.digest;
   const isReturn = (to: SignedRelease | undefined) =>
@@ -227,7 +227,7 @@ export function withVersion(place: PlaceRecord, version: PlaceVersion): PlaceRec
  * A rollback to an unlisted release takes back only the release that it leaves. A failed or unpromoted entry keeps that better reason.
  */
 function replacedBy(
-  place: PlaceRecord,
+  place: ScopeReleases,
   next: SignedRelease | undefined,
   isRollback: boolean,
 ): ReleaseEntry[] {
