@@ -38,7 +38,7 @@ export function rowOf(name: string, change: Partial<AppRow> = {}): AppRow {
     lastError: null,
     createdAt: at,
     revision: 1,
-    owed: null,
+    pendingRun: null,
     filesState: 'unseen',
     difference: null,
     failedStep: null,

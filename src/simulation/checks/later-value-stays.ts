@@ -30,7 +30,7 @@ interface LaterValue {
 
 export function laterValueStays(): Check {
   const watches = new Map<SimulatedNode, Watch>();
-  const owed = new Map<SimulatedNode, Map<(typeof shopParams)[number], LaterValue>>();
+  const expected = new Map<SimulatedNode, Map<(typeof shopParams)[number], LaterValue>>();
 
   function notePublished({ leader, time }: World, node: SimulatedNode): void {
     const [payload, before] = [payloadOnDisk(leader), watches.get(node)];
@@ -43,8 +43,8 @@ export function laterValueStays(): Check {
     const isUndone = Object.values(before.wanted).some(isWrong) && time.now - before.sinceMs >= settlesMs;
     const isAlone = definition === before.definition && !changed.some((name) => isWrong(wanted[name]));
     const isLater = isUndone && isAlone && !isOnTrial && !before.isOnTrial && node.machine?.serving != null;
-    const values = owed.get(node) ?? new Map();
-    owed.set(node, values);
+    const values = expected.get(node) ?? new Map();
+    expected.set(node, values);
     for (const [name, { sinceMs }] of values) if (time.now - sinceMs < settlesMs) values.delete(name);
     for (const name of changed)
       if (isLater) values.set(name, { value: wanted[name], sinceMs: time.now, processes: new Set() });
@@ -53,7 +53,7 @@ export function laterValueStays(): Check {
 
   function lostValue({ time }: World, node: SimulatedNode): string | null {
     const { machine, process } = node;
-    const values = owed.get(node);
+    const values = expected.get(node);
     for (const [name, { value, sinceMs, processes }] of values ?? []) {
       const served = machine?.serving?.[name] ?? value;
       if (time.now - sinceMs >= settlesMs) {

@@ -82,7 +82,7 @@ export function carryOutOnService(world: World, node: SimulatedNode, instruction
       const row = node.process === null ? node.store.apps.app(serviceApp) : null;
       if (row === null) return;
       node.store.apps.changeSafety(serviceApp, afterRestore(row));
-      node.store.apps.owe(serviceApp, 'run');
+      node.store.apps.setPendingRun(serviceApp, 'run');
       if (!instruction.newMachine) return;
       node.files.journal.clear();
       for (const path of serviceFiles) node.files.write(path, 'factory');

@@ -127,7 +127,7 @@ export class AppFetches {
   // g[impl fetch.first]
   /** Whether the app's own definition waits for files that this machine may never have had. A change that has begun goes on to its verdict. */
   holdsRun(row: AppRow): boolean {
-    const { definition, owed: pendingRun, phase } = row;
+    const { definition, pendingRun, phase } = row;
     if (phase.is === 'changing' || phase.is === 'probation' || !this.#lacks(definition)) return false;
     return pendingRun === 'run' || (pendingRun === 'definition' && !isReturn(row, definition));
   }
@@ -146,7 +146,7 @@ export class AppFetches {
 
   #notePlacing(row: AppRow, awaited: AppDefinition | undefined): void {
     const { placings } = this.#sources;
-    const { definition, hasGoodValues, owed: pendingRun } = row;
+    const { definition, hasGoodValues, pendingRun } = row;
     // A restored app has a last good state, and perhaps an empty disk.
     const isInPlace = hasGoodValues && pendingRun !== 'run';
     if (awaited === undefined) placings.delete(definition.name);

@@ -127,7 +127,7 @@ function otherDigest(apps: AppStore, assignment: Assignment | undefined): string
   const row = assignment && apps.app(assignment.app);
   if (!assignment || !row) return undefined;
   // A definition that the app has stored may not run yet: it can wait for `prepare` or a maintenance window.
-  const isDue = row.owed === 'definition' && row.phase.is === 'settled';
+  const isDue = row.pendingRun === 'definition' && row.phase.is === 'settled';
   const { signed } = isDue ? (row.lastGood ?? row).definition : runningDefinition(row);
   return assignment.is !== 'withdrawn' && signed?.value === assignment.value ? undefined : signed?.digest;
 }

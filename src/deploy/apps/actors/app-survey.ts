@@ -134,7 +134,7 @@ async function previewOf(
   const after = withValues(held, plan.value.values, plan.value.generation);
   const { files } = await compare(ports, after, secretValuesOf(readApp({ ports }, row)));
   const { migrates } = migrationOf(
-    { ...row, definition, owed: held.owed },
+    { ...row, definition, pendingRun: held.pendingRun },
     isLastGood({ ports }, row, after),
   );
   const named = (mapping: { readonly appParam: string; readonly groveParam: string }) => ({
@@ -170,7 +170,7 @@ async function previewNew(
     const value = ports.store.apps.groveParam(groveParam)?.value;
     return value === undefined ? [] : [{ name, value }];
   });
-  const none = { generation: 1, toldGeneration: 1, attempts: 0, owed: null, values: {}, mappings: [] };
+  const none = { generation: 1, toldGeneration: 1, attempts: 0, pendingRun: null, values: {}, mappings: [] };
   const held = withValues({ definition, installed: definition.install === null, ...none }, values, 1);
   const { files } = await compare(ports, held);
   const reason =

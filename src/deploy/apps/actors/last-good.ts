@@ -103,7 +103,7 @@ export function keptState(needs: GoodNeeds, row: AppRow) {
 export function isLastGood(
   needs: GoodNeeds,
   row: AppRow,
-  { definition, values, owed: pendingRun }: HeldApp,
+  { definition, values, pendingRun }: HeldApp,
 ): boolean {
   // A database of 0.2.0 has no last good copy, so the previous definition is unknown.
   if (pendingRun === 'template' || (pendingRun === 'definition' && row.lastGood === null)) return false;

@@ -219,7 +219,7 @@ function beginApp(round: Round, text: AssignedText, definition: AppDefinition): 
   assignments.begin(first, leftValuesFor(round, first), formatTimestamp(ports.clock.now()));
   if (isAhead) assignments.noteAnswer(text, { ok: true, value: definition });
   // An app that a healing has revived may have nothing to run, and then only a comparison finds an edit.
-  if (storedApp(ports, text.app).owed === null) files.changed(text.app);
+  if (storedApp(ports, text.app).pendingRun === null) files.changed(text.app);
   else files.added();
   return [
     { type: 'app.happened', events: creationEvents(definition, groveActor(apps.groveId() ?? '', text.seq)) },

@@ -377,7 +377,7 @@ function beginOperation(
 /** Reports a slow placing of a release's files as progress, so that `--wait` and a trial go on waiting. Returns how to end that report. */
 function watchPlacing({ ports, fetches }: RunNeeds, row: AppRow, inbox: Inbox): (() => void) | undefined {
   const { name, sources } = row.definition;
-  const isRelease = row.owed === 'definition' || !row.hasGoodValues;
+  const isRelease = row.pendingRun === 'definition' || !row.hasGoodValues;
   if (sources === undefined || !isRelease) return undefined;
   const timer = inbox.timer(ports.clock, 'placing.due');
   const end = () => {
@@ -476,10 +476,11 @@ function askPort(
   if (newest.reason === 'undo')
     return ports.changes.undo(undoRequest(ports, row, news, isAfterPrepare), handler);
   // g[impl signed.every-step]
-  const isNewlySigned = definition.signed !== undefined && row.owed === 'definition';
+  const isNewlySigned = definition.signed !== undefined && row.pendingRun === 'definition';
   const isAfterFailure =
     newest.attempt > 1 || isAfterPrepare || (before !== undefined && before.state !== 'succeeded');
-  const isReturn = row.phase.is === 'repairing' && (row.owed === 'definition' || news.changes.length > 0);
+  const isReturn =
+    row.phase.is === 'repairing' && (row.pendingRun === 'definition' || news.changes.length > 0);
   return ports.changes.change(
     {
       ...news,

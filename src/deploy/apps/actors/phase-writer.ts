@@ -138,7 +138,9 @@ export function writeFor(
   switch (finding.type) {
     case 'files.differ':
       if (keepsGoodFiles(row)) return { ...work, next: afterGoodFilesDrifted(row) };
-      return row.owed === null || row.owed === 'drift' ? { ...work, runFor: finding.reason } : work;
+      return row.pendingRun === null || row.pendingRun === 'drift'
+        ? { ...work, runFor: finding.reason }
+        : work;
     case 'templates.seen': {
       const next = afterTemplatesSeen(row, finding.templates);
       return next?.phase.is === 'settled'
@@ -160,7 +162,7 @@ export function storeApp(apps: AppStore, { row, next, change, end, runFor }: App
   const app = row.definition.name;
   const phase = next === null ? {} : { safety: next };
   if (change !== undefined) return apps.changeApp({ ...change, ...phase });
-  if (runFor !== undefined) apps.owe(app, runFor);
+  if (runFor !== undefined) apps.setPendingRun(app, runFor);
   if (end !== undefined) apps.finishOperation({ ...end, ...phase });
   else if (next !== null) apps.changeSafety(app, next);
   return null;

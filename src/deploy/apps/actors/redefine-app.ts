@@ -53,7 +53,7 @@ export function redefineApp(
     definition,
   );
   if (!changed.ok) return changed;
-  const { fields, dropped, mapped, owed: pendingRun } = changed.value;
+  const { fields, dropped, mapped, pendingRun } = changed.value;
   const unmapped = changed.value.unmapped.map(({ appParam }) => appParam);
   const pending = pendingValues(parts, app).filter(({ appParam }) => !unmapped.includes(appParam));
   if (fields.length + mapped.length + unmapped.length === 0)
@@ -75,7 +75,7 @@ export function redefineApp(
         ...before,
         definition,
         installed,
-        owed: installed ? (pendingRun ?? before.owed) : null,
+        pendingRun: installed ? (pendingRun ?? before.pendingRun) : null,
         values: Object.fromEntries(values),
         mappings: [
           ...before.mappings.filter(({ appParam }) => !unmapped.includes(appParam)),
@@ -93,7 +93,7 @@ export function redefineApp(
           ...back.flatMap(({ name, value }) => (value === null ? [] : [{ name, value }])),
         ],
         unset: back.filter(({ value }) => value === null),
-        owed: installed ? pendingRun : null,
+        pendingRun: installed ? pendingRun : null,
         redefined: { definition, installed, dropped, unmapped, mapped },
       },
     },

@@ -291,7 +291,7 @@ function factsOf(
     installed: app.installed,
     prepared: isPrepared ? prepareMark(definition) : (apps.app(app.name)?.prepared ?? null),
     ...{ phase: settledPhase, revision: 1, generation: 1, toldGeneration: 1, attempts: 0, triedParams: [] },
-    ...{ hold: null, owed: null, lastError: null, failedStep: null, lastGood: null },
+    ...{ hold: null, pendingRun: null, lastError: null, failedStep: null, lastGood: null },
   };
   return {
     ...facts,

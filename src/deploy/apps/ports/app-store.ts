@@ -161,7 +161,7 @@ export interface AppChange extends Omit<AppPlan, 'values' | 'run'> {
   readonly replacedSecrets?: readonly string[];
   readonly operation: NewOperation | null;
   /** Absent: the stored reason stays. A successful operation clears it. */
-  readonly owed?: PendingRunReason;
+  readonly pendingRun?: PendingRunReason;
   readonly redefined?: AppRedefinition;
   readonly safety?: PhaseChange;
   /** Flush the change to the disk, because an operator is told that it is done. */
@@ -237,7 +237,7 @@ export interface AppStore {
   /** Replaces the damaged copy of a value, and with `isDelivered` also the value that the app was given. No change follows. Durable. */
   rewriteValue(app: string, param: Pick<AppParamRow, 'name' | 'value'>, isDelivered: boolean): void;
   /** Records that a command has to run for the app. */
-  owe(app: string, reason: PendingRunReason): void;
+  setPendingRun(app: string, reason: PendingRunReason): void;
   /** Files as the node left or found them, ascending by target. */
   files(app: string): readonly AppFileRow[];
   saveFile(app: string, file: AppFileRow): void;

@@ -43,7 +43,7 @@ export interface HeldApp {
   /** Operations started since the last success. */
   readonly attempts: number;
   /** Why a command has to run although no value changed; null when none has to. */
-  readonly owed: PendingRunReason | null;
+  readonly pendingRun: PendingRunReason | null;
   /** The newest values were undone, so the app runs with its last good ones, whatever `attempts` says. */
   readonly isPutBack?: boolean;
   /** The app has files, and no run has written them for good yet. */
@@ -125,7 +125,7 @@ export function planChange(
   more: AppPlan['values'] = [],
 ): Result<AppPlan, Refusal> {
   const asked = request === null || request.kind === 'run' ? null : judgeRequest(app, request);
-  const pendingRun = request?.kind === 'run' ? 'run' : app.owed;
+  const pendingRun = request?.kind === 'run' ? 'run' : app.pendingRun;
   if (asked !== null && !asked.ok) return asked;
   const judged = waiting.map((value) => ({ value, misfit: waitingProblem(app.definition, value) }));
   const wishes: WantedValue[] = [

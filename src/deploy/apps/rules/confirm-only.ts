@@ -40,7 +40,7 @@ export function skipsSteps(app: AppFacts, next: NextRun): boolean {
 
 function isSettled({
   phase,
-  owed: pendingRun,
+  pendingRun,
   lastError,
   generation,
   toldGeneration: appliedGeneration,
@@ -50,6 +50,6 @@ function isSettled({
   );
 }
 
-function needsRepair({ phase, owed: pendingRun }: AppFacts): boolean {
+function needsRepair({ phase, pendingRun }: AppFacts): boolean {
   return resumed(phase).is === 'mending' || (pendingRun !== null && pendingRun !== 'definition');
 }

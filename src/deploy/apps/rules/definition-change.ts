@@ -18,7 +18,7 @@ export interface DefinitionChange {
   readonly stored: readonly { readonly name: string; readonly value: string }[];
   readonly unmapped: readonly { readonly appParam: string; readonly groveParam: string }[];
   readonly mapped: readonly { readonly appParam: string; readonly groveParam: string }[];
-  readonly owed: PendingRunReason | null;
+  readonly pendingRun: PendingRunReason | null;
 }
 
 // g[impl apps.apply]
@@ -57,7 +57,7 @@ export function changeDefinition(app: HeldApp, after: AppDefinition): Result<Def
       }),
       mapped,
       unmapped,
-      owed: reasonToRun(before, after, values),
+      pendingRun: reasonToRun(before, after, values),
     },
   };
 }
@@ -113,7 +113,7 @@ function reasonToRun(
   values: { readonly [name: string]: HeldValue },
 ): PendingRunReason | null {
   // g[impl signed.every-step]
-  if (after.signed !== undefined || !agreeIn(fieldsWith('owes', 'definition'), before, after))
+  if (after.signed !== undefined || !agreeIn(fieldsWith('pendingRun', 'definition'), before, after))
     return 'definition';
   // g[impl apps.prepare]
   if (hasNewPrepare(before, after)) return 'definition';
@@ -121,7 +121,7 @@ function reasonToRun(
   const isNewlyEnabled =
     after.restart?.enable && !(before.restart?.enable && before.restart.unit === after.restart.unit);
   if (isNewlyEnabled) return 'definition';
-  return agreeIn(fieldsWith('owes', 'template'), before, after) ? null : 'template';
+  return agreeIn(fieldsWith('pendingRun', 'template'), before, after) ? null : 'template';
 }
 
 /** Both write the same files and run the same commands for a change. The probation and pace of local apps may differ. */
@@ -142,7 +142,11 @@ function hasNewPrepare(before: AppDefinition, after: AppDefinition): boolean {
 export function hasSameContent(one: AppDefinition, other: AppDefinition): boolean {
   return (
     hasSameSignedContent(one, other) &&
-    agreeIn(['params', ...fieldsWith('owes', 'definition'), ...fieldsWith('owes', 'template')], one, other)
+    agreeIn(
+      ['params', ...fieldsWith('pendingRun', 'definition'), ...fieldsWith('pendingRun', 'template')],
+      one,
+      other,
+    )
   );
 }
 

@@ -153,7 +153,7 @@ export function appsTable(
     noteFailure: write('plain', (app, detail) => {
       noteFailure.run(detail, app);
     }),
-    owe: write('plain', (app, reason) => {
+    setPendingRun: write('plain', (app, reason) => {
       setPendingRun.run({ app, reason });
     }),
   };
@@ -259,7 +259,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
 
   return (change) =>
     connection.write(() => {
-      const { app, generation, values, told: isApplied, operation, at, owed: pendingRun = null } = change;
+      const { app, generation, values, told: isApplied, operation, at, pendingRun = null } = change;
       keepSecrets(app, change.replacedSecrets ?? []);
       redefine(change);
       writeProgress({ ...change, ...change.redefined });
@@ -378,7 +378,7 @@ function toApp(columns: AppColumns, path: string): AppRow {
     lastError: columns.last_error,
     createdAt: columns.created_at,
     revision: columns.revision,
-    owed: columns.owed,
+    pendingRun: columns.owed,
     filesState: columns.files_state,
     difference: columns.difference,
     failedStep: columns.last_error === null ? null : columns.failed_step,

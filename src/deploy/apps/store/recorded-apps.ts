@@ -95,7 +95,7 @@ export function recordedApp(apps: AppStore, row: AppRow): RecordedApp {
   // An undo that has not ended can be finished only with the last good definition.
   const isUndoing = phase.is === 'undoing' && phase.isBad && isDefinitionGood;
   const undone = isUndoing ? phase.cause : (undoneIn(phase)?.cause ?? null);
-  const isRunPending = phase.is !== 'undone' && (row.owed !== null || phase.is !== 'settled');
+  const isRunPending = phase.is !== 'undone' && (row.pendingRun !== null || phase.is !== 'settled');
   const assignment = definition.signed && apps.assignments.of(name);
   const hasWindow =
     (definition.window ?? (assignment?.is === 'accepted' ? assignment.definition.window : undefined)) !==

@@ -30,7 +30,7 @@ export function markAppsRestored(store: DeployNodeStore, at: string): readonly s
     store.apps.changeSafety(row.definition.name, { ...afterRestore(row), restored });
   }
   const apps = rows.flatMap(({ installed, definition }) => (installed ? [definition.name] : []));
-  for (const app of apps) store.apps.owe(app, 'run');
+  for (const app of apps) store.apps.setPendingRun(app, 'run');
   return apps;
 }
 

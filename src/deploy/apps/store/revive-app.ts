@@ -91,8 +91,8 @@ function reviveApp(apps: AppStore, recorded: RecordedApp): void {
     change({ values: values.map(({ name, good }) => ({ name, value: good })) });
     apps.changeSafety(app, { phase: settledPhase, runsWith: 'wanted', isLastGood: true });
     // Another definition than the last good one is judged, and undone with the files of the journal.
-    if (!isLastGood) apps.owe(app, 'definition');
-    else if (definition.on_drift !== 'report' || recorded.isRunPending) apps.owe(app, 'run');
+    if (!isLastGood) apps.setPendingRun(app, 'definition');
+    else if (definition.on_drift !== 'report' || recorded.isRunPending) apps.setPendingRun(app, 'run');
   }
   const newer = values.filter(({ good, wanted }) => !hasWorked || wanted !== good);
   change({ values: newer.map(({ name, wanted }) => ({ name, value: wanted })) });
@@ -108,7 +108,7 @@ function reviveApp(apps: AppStore, recorded: RecordedApp): void {
     const change = { ...changeOf(row()), link: unconfirmed.link };
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
   }
-  const { phase } = row().owed === 'run' ? afterRestore(row()) : row();
+  const { phase } = row().pendingRun === 'run' ? afterRestore(row()) : row();
   const prepared = preparedMark(definition, recorded);
   const { confirmed = [], migratesAfter = null } = recorded;
   apps.changeSafety(app, { phase, hold, restored, prepared, confirmed, migratesAfter });

@@ -109,7 +109,7 @@ export class AppWindows {
     const window = this.of(row.definition);
     if (window === null || window.state.is === 'open') return null;
     const request = restartRequest(this.#ports, row.definition.name);
-    const runsChange = isPutOff(row.phase) || (row.phase.is === 'settled' && row.owed === 'definition');
+    const runsChange = isPutOff(row.phase) || (row.phase.is === 'settled' && row.pendingRun === 'definition');
     return runsChange || request === undefined || this.absence.isBeforeStart(request) ? window : null;
   }
 

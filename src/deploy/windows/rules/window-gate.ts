@@ -83,7 +83,7 @@ function isDueAgain({
   phase,
   generation,
   toldGeneration: appliedGeneration,
-  owed: pendingRun,
+  pendingRun,
   attempts,
 }: AppFacts): boolean {
   const resting = phase.is === 'mending' ? phase.resumes : phase;

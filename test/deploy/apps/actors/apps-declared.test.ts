@@ -157,7 +157,7 @@ describe('a file that differs', () => {
     // The operation has the reason `drift`. The file had the right content, so the command had no changed file to
     // report.
     expect(member.store.apps.operations('web', 1)).toMatchObject([{ reason: 'drift', state: 'succeeded' }]);
-    expect(member.store.apps.app('web')).toMatchObject({ filesState: 'same', owed: null });
+    expect(member.store.apps.app('web')).toMatchObject({ filesState: 'same', pendingRun: null });
   });
 
   // g[verify apps.compared]

@@ -77,7 +77,7 @@ async function restart({ isNewMachine = false } = {}): Promise<void> {
 
 async function restoreOnNewMachine(): Promise<void> {
   for (const row of member.store.apps.apps()) member.store.apps.changeSafety('web', afterRestore(row));
-  member.store.apps.owe('web', 'run');
+  member.store.apps.setPendingRun('web', 'run');
   await restart({ isNewMachine: true });
 }
 

@@ -48,7 +48,7 @@ function held(change: Partial<HeldApp> = {}): HeldApp {
     generation: 4,
     toldGeneration: 4,
     attempts: 0,
-    owed: null,
+    pendingRun: null,
     values: { greeting: { value: 'hello', toldValue: 'hello', generation: 3 } },
     mappings: [{ appParam: 'greeting', groveParam: 'hail', appliedSeq: 6 }],
     ...change,

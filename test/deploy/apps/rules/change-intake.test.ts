@@ -36,7 +36,7 @@ const unset = { what: 'unset', name: 'motto' } as const;
 
 const appWith = (facts: App): rules.AppFacts => ({
   ...{ definition: own, revision: 1, generation: 2, toldGeneration: 2, attempts: 0, installed: true },
-  ...{ phase: rules.settledPhase, hold: null, owed: null, lastError: null, failedStep: null },
+  ...{ phase: rules.settledPhase, hold: null, pendingRun: null, lastError: null, failedStep: null },
   ...{ hasGoodValues: true, lastGood: null, triedParams: [], prepared: null },
   ...facts,
 });
@@ -124,8 +124,8 @@ it.each<[string, App, rules.AppDefinition | null, rules.WindowGate | null, strin
 
 it.each<[string, App, Work, number]>([
   ['causes the change that takes it', {}, accepted, 7],
-  ['causes its first run', { owed: 'definition' }, taken, 7],
-  ['does not cause a further try', { owed: 'definition', attempts: 1 }, taken, 0],
+  ['causes its first run', { pendingRun: 'definition' }, taken, 7],
+  ['does not cause a further try', { pendingRun: 'definition', attempts: 1 }, taken, 0],
   ['does not cause a later change', {}, taken, 0],
 ])('the version of a definition %s', (_title, facts, pending, seq) => {
   const [app, work] = [appWith(facts), workWith(pending)];

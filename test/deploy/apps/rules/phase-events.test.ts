@@ -39,7 +39,15 @@ const apps: readonly rules.AppFacts[] = combined({
   hasGoodValues: both,
 }).map((facts) => ({
   ...facts,
-  ...{ revision: 1, generation: 2, toldGeneration: 2, attempts: 1, installed: true, hold: null, owed: null },
+  ...{
+    revision: 1,
+    generation: 2,
+    toldGeneration: 2,
+    attempts: 1,
+    installed: true,
+    hold: null,
+    pendingRun: null,
+  },
   ...{ lastError: 'no', failedStep: 'on_change', lastGood: null, prepared: null },
   endings: { run: 'undo', count: 3, includesNewest: false },
 }));
