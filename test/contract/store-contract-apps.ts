@@ -33,7 +33,7 @@ export function rowOf(name: string, change: Partial<AppRow> = {}): AppRow {
     definition: definitionOf(name),
     installed: true,
     generation: 1,
-    toldGeneration: 1,
+    appliedGeneration: 1,
     attempts: 0,
     lastError: null,
     createdAt: at,
@@ -110,7 +110,7 @@ export function apps(store: () => DeployStore): void {
     expect(store().apps.values('web')).toEqual([
       { name: 'greeting', value: null, toldValue: null, generation: 3 },
     ]);
-    expect(store().apps.app('web')).toMatchObject({ generation: 3, toldGeneration: 3 });
+    expect(store().apps.app('web')).toMatchObject({ generation: 3, appliedGeneration: 3 });
     expect(store().apps.untoldApps()).toEqual([]);
   });
 
@@ -174,12 +174,12 @@ export function operations(store: () => DeployStore): void {
       detail: null,
       output: null,
     });
-    expect(store().apps.app('web')).toMatchObject({ attempts: 1, toldGeneration: 1 });
+    expect(store().apps.app('web')).toMatchObject({ attempts: 1, appliedGeneration: 1 });
     store().apps.finishOperation({ ...ending, id, state: 'succeeded' });
     expect(store().apps.operations('web', 10)).toMatchObject([
       { id, state: 'succeeded', finishedAt: at, durationMs: 12, exitCode: 0, output: 'done' },
     ]);
-    expect(store().apps.app('web')).toMatchObject({ attempts: 0, toldGeneration: 2, lastError: null });
+    expect(store().apps.app('web')).toMatchObject({ attempts: 0, appliedGeneration: 2, lastError: null });
     expect(store().apps.values('web')).toMatchObject([{ toldValue: 'kia ora' }]);
   });
 
@@ -188,7 +188,7 @@ export function operations(store: () => DeployStore): void {
     store().apps.finishOperation({ ...ending, id, state: 'failed', exitCode: 3, detail: 'exited with 3' });
     expect(store().apps.app('web')).toMatchObject({
       attempts: 1,
-      toldGeneration: 1,
+      appliedGeneration: 1,
       lastError: 'exited with 3',
     });
     expect(store().apps.failingApps()).toEqual([
@@ -211,7 +211,7 @@ export function operations(store: () => DeployStore): void {
     const install: NewOperation = { ...operation, kind: 'install', generation: 1 };
     const id = store().apps.changeApp(changeOf('web', { operation: install })) ?? 0;
     store().apps.finishOperation({ ...ending, id, state: 'succeeded' });
-    expect(store().apps.app('web')).toMatchObject({ installed: true, toldGeneration: 1 });
+    expect(store().apps.app('web')).toMatchObject({ installed: true, appliedGeneration: 1 });
   });
 
   // g[verify actuation.interrupted]
@@ -221,7 +221,7 @@ export function operations(store: () => DeployStore): void {
     expect(store().apps.interruptOperations(at)).toEqual([]);
     store().apps.finishOperation({ ...ending, id, state: 'succeeded' });
     expect(store().apps.operation(id)).toMatchObject({ state: 'interrupted', finishedAt: at });
-    expect(store().apps.app('web')).toMatchObject({ toldGeneration: 1, attempts: 1 });
+    expect(store().apps.app('web')).toMatchObject({ appliedGeneration: 1, attempts: 1 });
   });
 
   // g[verify actuation.own-restart]
@@ -230,7 +230,7 @@ export function operations(store: () => DeployStore): void {
     store().apps.noteRestart(id);
     expect(store().apps.interruptOperations(at)).toMatchObject([{ id, state: 'succeeded' }]);
     expect(store().apps.operation(id)).toMatchObject({ state: 'succeeded', finishedAt: at });
-    expect(store().apps.app('web')).toMatchObject({ toldGeneration: 2, attempts: 0 });
+    expect(store().apps.app('web')).toMatchObject({ appliedGeneration: 2, attempts: 0 });
   });
 
   // g[verify actuation.held]

@@ -60,7 +60,7 @@ async function runningMember() {
     time.advance(dayMs);
     store.care.reopen();
   }
-  const applied = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+  const applied = { generation: 1, appliedGeneration: 1, attempts: 0, lastError: null };
   const create = (name: string) =>
     store.apps.createApp({
       definition: appOf(name),

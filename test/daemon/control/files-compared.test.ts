@@ -35,7 +35,7 @@ it('the files of two hundred apps are read once, and only looked at when they ar
     const target = join(directory, `${number}.conf`);
     const render = [{ target, template, template_file: null, mode: null }];
     const definition = appOf(`app-${number}`, { params, follow, render });
-    const applied = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+    const applied = { generation: 1, appliedGeneration: 1, attempts: 0, lastError: null };
     store.apps.createApp({ definition, installed: true, ...applied, createdAt: '2026-05-07T12:00:00Z' });
     writeFileSync(target, text);
   }

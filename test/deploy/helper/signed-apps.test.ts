@@ -204,7 +204,7 @@ describe.each([
     await followed();
     await assign(other.sign(textOf(web('three'))), { size: '3' });
     await fails('app-untrusted-key');
-    await soon(() => row()?.toldGeneration).toBe(4);
+    await soon(() => row()?.appliedGeneration).toBe(4);
     await assign(signed('two'));
     trust(other);
     await assign(other.sign(textOf(web('two'))));
@@ -288,7 +288,7 @@ describe.each([
     await soon(row).not.toBeNull();
     await assign(signed('two'), { size: '1' });
     await fails('app-is-local');
-    await soon(() => row()?.toldGeneration).toBe(2);
+    await soon(() => row()?.appliedGeneration).toBe(2);
     await assign(signed('one', { params: [{ name: 'size' }], prepare: shell('echo prepare >> runs') }));
     await followed();
     expect([runs(), existsSync(join(place.apps, 'web.json'))]).toEqual([['one 1'], false]);

@@ -170,7 +170,14 @@ async function previewNew(
     const value = ports.store.apps.groveParam(groveParam)?.value;
     return value === undefined ? [] : [{ name, value }];
   });
-  const none = { generation: 1, toldGeneration: 1, attempts: 0, pendingRun: null, values: {}, mappings: [] };
+  const none = {
+    generation: 1,
+    appliedGeneration: 1,
+    attempts: 0,
+    pendingRun: null,
+    values: {},
+    mappings: [],
+  };
   const held = withValues({ definition, installed: definition.install === null, ...none }, values, 1);
   const { files } = await compare(ports, held);
   const reason =

@@ -28,7 +28,7 @@ export function repairFollowedValues(parts: Needs<'log', 'store' | 'signer' | 's
     const published = apps.groveParam(groveParam);
     const verified = published && groveValueOf(parts, published);
     if (verified === null) continue;
-    const isDelivered = held.generation <= row.toldGeneration;
+    const isDelivered = held.generation <= row.appliedGeneration;
     const isSound = held.value === verified.value && (!isDelivered || held.toldValue === verified.value);
     if (isSound || boundValueProblem(param, verified) !== null) continue;
     const sealed = sealValues(parts, definition, [{ name, value: verified.value }]);

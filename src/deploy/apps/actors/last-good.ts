@@ -142,7 +142,7 @@ export function copyLastGood(
   replaced: AppValues = {},
 ): LastGoodCopy | null {
   if (!row.hasGoodValues || !isRunFor(next)) return null;
-  const { definition, revision, toldGeneration: generation } = row;
+  const { definition, revision, appliedGeneration: generation } = row;
   const delivered = needs.ports.store.apps
     .values(definition.name)
     .map(({ name, toldValue: appliedValue }) => [name, appliedValue]);

@@ -34,7 +34,7 @@ export function grantSecondTries(
     .safety()
     .flatMap((one) => (one.undone !== null || one.isUndoing ? [one.app] : []));
   for (const app of undone) {
-    const { generation, revision, toldGeneration: appliedGeneration, triedParams } = storedApp(ports, app);
+    const { generation, revision, appliedGeneration, triedParams } = storedApp(ports, app);
     const undelivered = store.apps.values(app).filter((value) => value.generation > appliedGeneration);
     const isShared = store.apps
       .mappingsOf(app)

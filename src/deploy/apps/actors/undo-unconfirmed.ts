@@ -290,7 +290,14 @@ function factsOf(
     hasGoodValues: app.hasWorked,
     installed: app.installed,
     prepared: isPrepared ? prepareMark(definition) : (apps.app(app.name)?.prepared ?? null),
-    ...{ phase: settledPhase, revision: 1, generation: 1, toldGeneration: 1, attempts: 0, triedParams: [] },
+    ...{
+      phase: settledPhase,
+      revision: 1,
+      generation: 1,
+      appliedGeneration: 1,
+      attempts: 0,
+      triedParams: [],
+    },
     ...{ hold: null, pendingRun: null, lastError: null, failedStep: null, lastGood: null },
   };
   return {

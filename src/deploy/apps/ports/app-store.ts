@@ -55,7 +55,7 @@ export type FilesState = 'unseen' | 'same' | 'differs';
 /** The row of a new app. */
 export type NewAppRow = Pick<
   AppRow,
-  'definition' | 'installed' | 'generation' | 'toldGeneration' | 'attempts' | 'lastError' | 'createdAt'
+  'definition' | 'installed' | 'generation' | 'appliedGeneration' | 'attempts' | 'lastError' | 'createdAt'
 >;
 
 /** A file of an app as the node last wrote or verified it, or a unit of the app that was seen running. */

@@ -39,7 +39,7 @@ export interface HeldApp {
   readonly definition: AppDefinition;
   readonly installed: boolean;
   readonly generation: number;
-  readonly toldGeneration: number;
+  readonly appliedGeneration: number;
   /** Operations started since the last success. */
   readonly attempts: number;
   /** Why a command has to run although no value changed; null when none has to. */
@@ -166,7 +166,7 @@ export function planChange(
       map: mapped === null ? null : { appParam: mapped.appParam, groveParam: mapped.groveParam },
       values: values.map(({ name, value }) => ({ name, value })),
       generation,
-      told: after.installed && !hasNews && (generation > app.toldGeneration || pendingRun !== null),
+      told: after.installed && !hasNews && (generation > app.appliedGeneration || pendingRun !== null),
       progress,
       run: runs
         ? {
@@ -215,11 +215,7 @@ export function undeliveredChanges(app: HeldApp): ParamChange[] {
 }
 
 /** Every param that was set since the last success, also to its default or to its old value. */
-function undeliveredValues({
-  definition,
-  values,
-  toldGeneration: appliedGeneration,
-}: HeldApp): ParamChange[] {
+function undeliveredValues({ definition, values, appliedGeneration }: HeldApp): ParamChange[] {
   return definition.params.flatMap(({ name, default_value }): ParamChange[] => {
     const held = values[name];
     if (held === undefined || held.generation <= appliedGeneration) return [];

@@ -38,13 +38,7 @@ export function skipsSteps(app: AppFacts, next: NextRun): boolean {
   return isInForce && (app.lastError === null || app.failedStep === 'link');
 }
 
-function isSettled({
-  phase,
-  pendingRun,
-  lastError,
-  generation,
-  toldGeneration: appliedGeneration,
-}: AppFacts): boolean {
+function isSettled({ phase, pendingRun, lastError, generation, appliedGeneration }: AppFacts): boolean {
   return (
     phase.is === 'settled' && pendingRun === null && lastError === null && appliedGeneration >= generation
   );

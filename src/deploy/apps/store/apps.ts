@@ -87,7 +87,7 @@ export function appsTable(
   const { durable, relaxed } = connections;
   const insert = durable.prepare(
     `INSERT INTO apps (name, definition_json, installed, generation, told_generation, attempts, last_error, created_at, signed_value)
-     VALUES (@name, @definitionJson, @installed, @generation, @toldGeneration, @attempts, @lastError, @createdAt, @signedValue)`,
+     VALUES (@name, @definitionJson, @installed, @generation, @appliedGeneration, @attempts, @lastError, @createdAt, @signedValue)`,
   );
   const remove = durable.prepare('DELETE FROM apps WHERE name = ?');
   const removeMappings = durable.prepare('DELETE FROM grove_param_mappings WHERE app_name = ?');
@@ -358,7 +358,7 @@ function toColumns(row: NewAppRow) {
     definitionJson: JSON.stringify(row.definition),
     installed: row.installed ? 1 : 0,
     generation: row.generation,
-    toldGeneration: row.toldGeneration,
+    appliedGeneration: row.appliedGeneration,
     attempts: row.attempts,
     lastError: row.lastError,
     createdAt: row.createdAt,
@@ -373,7 +373,7 @@ function toApp(columns: AppColumns, path: string): AppRow {
     definition: parseJson<AppDefinition>(columns.definition_json, path),
     installed: columns.installed === 1,
     generation: columns.generation,
-    toldGeneration: columns.told_generation,
+    appliedGeneration: columns.told_generation,
     attempts: columns.attempts,
     lastError: columns.last_error,
     createdAt: columns.created_at,

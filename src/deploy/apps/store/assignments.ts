@@ -122,7 +122,7 @@ function writeAssignments(
           definition,
           installed: true,
           generation,
-          toldGeneration: 1,
+          appliedGeneration: 1,
           attempts: 0,
           lastError: null,
           createdAt,

@@ -79,7 +79,7 @@ export function recordedApps(store: AppStore): Required<RecordedApps> {
 /** Creates each of these apps whose definition is recorded. The store revives those that the note `lostApps` lists. */
 export function createLocalApps(store: AppStore, recorded: RecordedApps, createdAt: string): void {
   const definitions = new Map(recorded.definitions?.map((definition) => [definition.name, definition]));
-  const first = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+  const first = { generation: 1, appliedGeneration: 1, attempts: 0, lastError: null };
   for (const { name, installed } of recorded.apps) {
     const definition = definitions.get(name);
     if (definition !== undefined) store.createApp({ definition, installed, createdAt, ...first });

@@ -26,7 +26,7 @@ export function triedMappings(
 // g[impl trial.own-failures]
 /** False for an app that the trial does not change, and while the tried change waits for a window, a rest or a spread. */
 export function runsTried(apps: AppStore, row: AppRow, { names, apps: redefined = [] }: OwnTrial): boolean {
-  const { definition, generation, toldGeneration: appliedGeneration, pendingRun } = row;
+  const { definition, generation, appliedGeneration, pendingRun } = row;
   const mappings = apps.mappingsOf(definition.name).filter(({ groveParam }) => names.has(groveParam));
   if (appliedGeneration < generation || mappings.some(({ pendingSeq }) => pendingSeq !== null)) return false;
   if (!redefined.includes(definition.name)) return mappings.length > 0;
@@ -51,7 +51,7 @@ export function isSetback(
 export function isAtRest({
   installed,
   generation,
-  toldGeneration: appliedGeneration,
+  appliedGeneration,
   pendingRun,
   lastError,
   phase,

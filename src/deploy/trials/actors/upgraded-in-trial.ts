@@ -15,7 +15,7 @@ export function recoverUntried(
   { names }: OwnTrial,
 ): PhaseChange | null {
   const { store } = needs.ports;
-  const { definition, phase, generation, toldGeneration: appliedGeneration } = row;
+  const { definition, phase, generation, appliedGeneration } = row;
   if (row.triedParams.length > 0 || phase.is !== 'settled' || appliedGeneration < generation) return null;
   const tried = store.apps
     .mappingsOf(definition.name)

@@ -76,7 +76,7 @@ function mayHaveRun({ ports: { store }, windows }: WindowNeeds, row: AppRow, tri
   const assignment = trigger.bringsDefinition ? store.apps.assignments.of(app) : null;
   // If the newer values failed or belonged to a trial, the last good state still has the backup's values.
   const isStillBehind =
-    (row.lastError !== null && row.generation > row.toldGeneration) || replacesTried(row, trigger);
+    (row.lastError !== null && row.generation > row.appliedGeneration) || replacesTried(row, trigger);
   const restoredSeq = store.note(restoreNote)?.seq ?? 0;
   return store.apps
     .pendingOf(app)

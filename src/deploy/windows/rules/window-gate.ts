@@ -79,13 +79,7 @@ export function hasGoodStateInPlace(app: AppFacts, phase: AppPhase): boolean {
 }
 
 /** Whether the app has a pending change that would run without an operator. */
-function isDueAgain({
-  phase,
-  generation,
-  toldGeneration: appliedGeneration,
-  pendingRun,
-  attempts,
-}: AppFacts): boolean {
+function isDueAgain({ phase, generation, appliedGeneration, pendingRun, attempts }: AppFacts): boolean {
   const resting = phase.is === 'mending' ? phase.resumes : phase;
   if (resting.is === 'undoing') return !resting.isBad;
   if (resting.is !== 'settled') return resting.is === 'undone' && resting.retry === 'now';

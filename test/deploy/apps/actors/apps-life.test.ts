@@ -234,7 +234,7 @@ describe('more than a node takes', () => {
     await create(member, appOf('web'));
     await publish('hail', 'first');
     const { apps } = member.store;
-    const applied = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+    const applied = { generation: 1, appliedGeneration: 1, attempts: 0, lastError: null };
     const createdAt = '2026-05-07T12:00:00Z';
     for (let count = 1; count < 1_024; count += 1)
       apps.createApp({ definition: appOf(`app-${count}`), installed: true, ...applied, createdAt });

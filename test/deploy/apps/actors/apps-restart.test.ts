@@ -306,7 +306,7 @@ function createMany(member: TestNode): void {
   const at = '2026-05-07T12:00:00Z';
   const params = ['aaa', 'bbb', 'ccc', 'ddd', 'eee'].map((name) => paramOf(name));
   const actuator = member.system.supervisor.system.get('paramActuator');
-  const applied = { generation: 1, toldGeneration: 1, attempts: 0, lastError: null };
+  const applied = { generation: 1, appliedGeneration: 1, attempts: 0, lastError: null };
   for (let number = 0; number < 200; number += 1) {
     const app = `app-${number}`;
     const definition = appOf(app, { params, on_change: null });

@@ -63,7 +63,7 @@ describe('a mapped param', () => {
       ['changed', { greeting: 'mōrena' }],
       ['removed', { greeting: 'hello' }],
     ]);
-    expect(member.store.apps.app('web')).toMatchObject({ generation: 4, toldGeneration: 4 });
+    expect(member.store.apps.app('web')).toMatchObject({ generation: 4, appliedGeneration: 4 });
     await publish('hail', 'again');
     expect(runsOf(member)).toHaveLength(4);
     const unmap = { what: 'unmap', appParam: 'greeting' } as const;

@@ -46,7 +46,7 @@ function held(change: Partial<HeldApp> = {}): HeldApp {
     definition,
     installed: true,
     generation: 4,
-    toldGeneration: 4,
+    appliedGeneration: 4,
     attempts: 0,
     pendingRun: null,
     values: { greeting: { value: 'hello', toldValue: 'hello', generation: 3 } },

@@ -35,7 +35,7 @@ const retry = { what: 'retry' } as const;
 const unset = { what: 'unset', name: 'motto' } as const;
 
 const appWith = (facts: App): rules.AppFacts => ({
-  ...{ definition: own, revision: 1, generation: 2, toldGeneration: 2, attempts: 0, installed: true },
+  ...{ definition: own, revision: 1, generation: 2, appliedGeneration: 2, attempts: 0, installed: true },
   ...{ phase: rules.settledPhase, hold: null, pendingRun: null, lastError: null, failedStep: null },
   ...{ hasGoodValues: true, lastGood: null, triedParams: [], prepared: null },
   ...facts,

@@ -42,7 +42,7 @@ const apps: readonly rules.AppFacts[] = combined({
   ...{
     revision: 1,
     generation: 2,
-    toldGeneration: 2,
+    appliedGeneration: 2,
     attempts: 1,
     installed: true,
     hold: null,
