@@ -70,7 +70,7 @@ function changeOf(app: string, change: Partial<AppChange> = {}): AppChange {
     map: null,
     values: [],
     generation: 1,
-    told: false,
+    isApplied: false,
     progress: [],
     operation: null,
     durable: true,
@@ -102,13 +102,15 @@ export function apps(store: () => DeployStore): void {
     const values = [{ name: 'greeting', value: 'kia ora' }];
     expect(store().apps.changeApp(changeOf('web', { values, generation: 2 }))).toBeNull();
     expect(store().apps.values('web')).toEqual([
-      { name: 'greeting', value: 'kia ora', toldValue: null, generation: 2 },
+      { name: 'greeting', value: 'kia ora', appliedValue: null, generation: 2 },
     ]);
     expect(store().apps.untoldApps()).toEqual(['web']);
     const unset = [{ name: 'greeting', value: null }];
-    store().apps.changeApp(changeOf('web', { values: unset, generation: 3, told: true, durable: false }));
+    store().apps.changeApp(
+      changeOf('web', { values: unset, generation: 3, isApplied: true, durable: false }),
+    );
     expect(store().apps.values('web')).toEqual([
-      { name: 'greeting', value: null, toldValue: null, generation: 3 },
+      { name: 'greeting', value: null, appliedValue: null, generation: 3 },
     ]);
     expect(store().apps.app('web')).toMatchObject({ generation: 3, appliedGeneration: 3 });
     expect(store().apps.untoldApps()).toEqual([]);
@@ -180,7 +182,7 @@ export function operations(store: () => DeployStore): void {
       { id, state: 'succeeded', finishedAt: at, durationMs: 12, exitCode: 0, output: 'done' },
     ]);
     expect(store().apps.app('web')).toMatchObject({ attempts: 0, appliedGeneration: 2, lastError: null });
-    expect(store().apps.values('web')).toMatchObject([{ toldValue: 'kia ora' }]);
+    expect(store().apps.values('web')).toMatchObject([{ appliedValue: 'kia ora' }]);
   });
 
   it('that fails leaves the values undelivered, with the reason', () => {

@@ -51,7 +51,7 @@ describe('a bound param in a simulated world', () => {
     world.finish();
     expect(world.violations).toEqual([]);
     for (const node of world.nodes) {
-      expect(node.store.apps.values('web')).toMatchObject([{ value: 'the last', toldValue: 'the last' }]);
+      expect(node.store.apps.values('web')).toMatchObject([{ value: 'the last', appliedValue: 'the last' }]);
       expect(node.store.apps.operations('web', 1)).toMatchObject([{ state: 'succeeded' }]);
     }
     world.close();
@@ -62,7 +62,7 @@ describe('a bound param in a simulated world', () => {
     const { apps } = world.node(1).store;
     const stray = [{ name: 'greeting', value: 'astray' }];
     const change = { app: 'web', at: '2026-05-07T12:00:00Z', map: null, progress: [], operation: null };
-    apps.changeApp({ ...change, values: stray, generation: 9, told: true, durable: true });
+    apps.changeApp({ ...change, values: stray, generation: 9, isApplied: true, durable: true });
     world.publish('second', 'other');
     world.run(5_000);
     expect(world.violations[0]).toMatchObject({

@@ -37,7 +37,7 @@ function joinWithApp({ apps, commitPayload }: DeployNodeStore): void {
   commitPayload(payloadCommit(1));
   const first = { installed: true, generation: 1, appliedGeneration: 1, attempts: 0, lastError: null };
   apps.createApp({ definition: appOf('shop'), createdAt: at, ...first });
-  const plain = { map: null, told: false, progress: [], operation: null, durable: true };
+  const plain = { map: null, isApplied: false, progress: [], operation: null, durable: true };
   apps.changeApp({ ...plain, app: 'shop', at, generation: 2, values: [{ name: 'text', value: long }] });
 }
 

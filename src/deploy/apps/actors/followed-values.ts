@@ -29,7 +29,7 @@ export function repairFollowedValues(parts: Needs<'log', 'store' | 'signer' | 's
     const verified = published && groveValueOf(parts, published);
     if (verified === null) continue;
     const isDelivered = held.generation <= row.appliedGeneration;
-    const isSound = held.value === verified.value && (!isDelivered || held.toldValue === verified.value);
+    const isSound = held.value === verified.value && (!isDelivered || held.appliedValue === verified.value);
     if (isSound || boundValueProblem(param, verified) !== null) continue;
     const sealed = sealValues(parts, definition, [{ name, value: verified.value }]);
     if (!sealed.ok) continue;

@@ -54,7 +54,7 @@ export function knownLastGood(needs: GoodNeeds, row: AppRow): LastGood | null {
   const definition = lastGoodDefinition(row);
   const values =
     copy === null
-      ? mapValues(readApp(needs, row).values, ({ toldValue: appliedValue }) => ({ value: appliedValue }))
+      ? mapValues(readApp(needs, row).values, ({ appliedValue }) => ({ value: appliedValue }))
       : mapValues(openCopy(needs, row, copy), (value) => ({ value }));
   return {
     definition,
@@ -130,7 +130,7 @@ export function runningValues(needs: GoodNeeds, row: AppRow): AppValues | null {
     return (isOnProbation({ phase }) ? undoTargetOf(needs, row) : lastGoodOf(needs, row))?.values ?? null;
   return effectiveValues(
     definition,
-    mapValues(values, ({ toldValue: appliedValue }) => ({ value: appliedValue })),
+    mapValues(values, ({ appliedValue }) => ({ value: appliedValue })),
   );
 }
 
@@ -145,7 +145,7 @@ export function copyLastGood(
   const { definition, revision, appliedGeneration: generation } = row;
   const delivered = needs.ports.store.apps
     .values(definition.name)
-    .map(({ name, toldValue: appliedValue }) => [name, appliedValue]);
+    .map(({ name, appliedValue }) => [name, appliedValue]);
   const secrets = definition.params.flatMap(({ name, secret }) => (secret ? [name] : []));
   const copy: LastGoodCopy = row.lastGood ?? {
     definition,

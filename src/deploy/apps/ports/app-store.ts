@@ -72,7 +72,7 @@ export interface AppParamRow {
   readonly name: string;
   /** Null: none. */
   readonly value: string | null;
-  readonly toldValue: string | null;
+  readonly appliedValue: string | null;
   /** At which the value last changed. */
   readonly generation: number;
 }

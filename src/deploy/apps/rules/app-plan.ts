@@ -28,7 +28,7 @@ import { operationSteps } from './operation-steps.ts';
 /** A param's value, the generation that set it, and the value that the last successful `on_change` received. */
 export interface HeldValue {
   readonly value: string | null;
-  readonly toldValue: string | null;
+  readonly appliedValue: string | null;
   readonly generation: number;
   /** Why a secret value cannot be decrypted; absent when it can. */
   readonly unreadable?: string;
@@ -93,7 +93,7 @@ export interface AppPlan {
   readonly values: readonly { readonly name: string; readonly value: string | null }[];
   readonly generation: number;
   /** Nothing has to run, so the current values count as delivered to the app. */
-  readonly told: boolean;
+  readonly isApplied: boolean;
   readonly progress: readonly {
     readonly appParam: string;
     readonly appliedSeq: number;
@@ -166,7 +166,7 @@ export function planChange(
       map: mapped === null ? null : { appParam: mapped.appParam, groveParam: mapped.groveParam },
       values: values.map(({ name, value }) => ({ name, value })),
       generation,
-      told: after.installed && !hasNews && (generation > app.appliedGeneration || pendingRun !== null),
+      isApplied: after.installed && !hasNews && (generation > app.appliedGeneration || pendingRun !== null),
       progress,
       run: runs
         ? {
@@ -219,7 +219,7 @@ function undeliveredValues({ definition, values, appliedGeneration }: HeldApp): 
   return definition.params.flatMap(({ name, default_value }): ParamChange[] => {
     const held = values[name];
     if (held === undefined || held.generation <= appliedGeneration) return [];
-    const old_value = held.toldValue ?? default_value;
+    const old_value = held.appliedValue ?? default_value;
     const new_value = held.value ?? default_value;
     return [{ name, old_value, new_value }];
   });
@@ -341,7 +341,7 @@ export function withValues(
   generation: number,
 ): HeldApp {
   const changed = values.map(({ name, value }) => {
-    return [name, { value, toldValue: app.values[name]?.toldValue ?? null, generation }] as const;
+    return [name, { value, appliedValue: app.values[name]?.appliedValue ?? null, generation }] as const;
   });
   return { ...app, generation, values: { ...app.values, ...Object.fromEntries(changed) } };
 }

@@ -6,7 +6,9 @@ import { lineDiff } from './line-diff.ts';
 /** The values of an app's secret params, and the earlier values that its last run had. */
 export function secretValuesOf({ definition, values }: Pick<HeldApp, 'definition' | 'values'>): string[] {
   return definition.params.flatMap(({ name, secret }) =>
-    secret ? [values[name]?.value, values[name]?.toldValue].filter((value) => typeof value === 'string') : [],
+    secret
+      ? [values[name]?.value, values[name]?.appliedValue].filter((value) => typeof value === 'string')
+      : [],
   );
 }
 

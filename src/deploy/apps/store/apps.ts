@@ -167,7 +167,7 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
   const one = connection.prepare<AppColumns>(`SELECT ${columns} FROM apps WHERE name = ?`);
   const count = connection.prepare<{ readonly apps: number }>('SELECT count(*) AS apps FROM apps');
   const values = connection.prepare<AppParamRow>(
-    'SELECT name, value, told_value AS toldValue, generation FROM app_params WHERE app_name = ? ORDER BY name',
+    'SELECT name, value, told_value AS appliedValue, generation FROM app_params WHERE app_name = ? ORDER BY name',
   );
   const undelivered = connection.prepare<{ readonly name: string }>(
     `SELECT name FROM apps WHERE installed = 1 AND (told_generation < generation OR owed IS NOT NULL)
@@ -259,7 +259,7 @@ function changeWriter(connection: Writer): (change: AppChange) => number | null 
 
   return (change) =>
     connection.write(() => {
-      const { app, generation, values, told: isApplied, operation, at, pendingRun = null } = change;
+      const { app, generation, values, isApplied, operation, at, pendingRun = null } = change;
       keepSecrets(app, change.replacedSecrets ?? []);
       redefine(change);
       writeProgress({ ...change, ...change.redefined });

@@ -81,7 +81,7 @@ export function findLost(store: DeployStore, { apps: saved }: DeployStore): ((at
       const row = apps.app(app);
       // An app without a row gets the value when it is revived.
       if (row === null) continue;
-      const plain = { map: null, told: false, progress: [], operation: null, durable: true };
+      const plain = { map: null, isApplied: false, progress: [], operation: null, durable: true };
       apps.changeApp({ ...plain, app, at, generation: row.generation + 1, values: [{ name, value }] });
     }
     const back = new Set(values.map(keyOf));

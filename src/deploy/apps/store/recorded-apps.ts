@@ -109,7 +109,7 @@ export function recordedApp(apps: AppStore, row: AppRow): RecordedApp {
     hasGoodStateInPlace(row, phase);
   const values = apps
     .values(name)
-    .flatMap(({ name: param, value: wanted, toldValue: appliedValue }): RecordedValue[] => {
+    .flatMap(({ name: param, value: wanted, appliedValue }): RecordedValue[] => {
       const isSecret = definition.params.some((one) => one.name === param && one.secret);
       const isOwn = !follows.has(param);
       const isCopied = lastGood !== null && lastGood.sealed.includes(param) === isSecret;

@@ -74,7 +74,7 @@ function reviveApp(apps: AppStore, recorded: RecordedApp): void {
   const { definition, createdAt: at } = row();
   const change = (part: Partial<Pick<AppChange, 'map' | 'values'>>) => {
     const generation = row().generation + (part.values?.length ? 1 : 0);
-    const nothing = { map: null, values: [], told: false, progress: [], operation: null };
+    const nothing = { map: null, values: [], isApplied: false, progress: [], operation: null };
     apps.changeApp({ app, at, generation, durable: true, ...nothing, ...part });
   };
   const isSameDefinition = digestOf(definition) === recorded.digest;

@@ -36,7 +36,7 @@ const harmlessSteps: readonly AppFacts['failedStep'][] = ['prepare', 'link', 're
 /** `trigger` has all the grove's news. Null: nothing waits. */
 export function windowGate(app: AppFacts, trigger: Trigger, stored: StoredState): WindowGate | null {
   const { ask, plan, isSameAgain, isUnhealthy } = trigger;
-  if ((!app.hasGoodValues && !isPutOff(app.phase)) || plan.told) return null;
+  if ((!app.hasGoodValues && !isPutOff(app.phase)) || plan.isApplied) return null;
   const isIntact = hasGoodStateInPlace(app, app.phase);
   if (replacesTried(app, trigger)) {
     if (trigger.isLastGood) return null;

@@ -248,7 +248,7 @@ describe('more than a node takes', () => {
         map: { appParam: `param-${count & 15}`, groveParam: 'hail' },
         values: [],
         generation: 1,
-        told: true,
+        isApplied: true,
         progress: [],
         operation: null,
         durable: false,

@@ -318,7 +318,7 @@ function createMany(member: TestNode): void {
         map: { appParam: name, groveParam: `param-${(number * 5 + index) % 200}` },
         values: [{ name, value: 'a' }],
         generation: 1,
-        told: true,
+        isApplied: true,
         progress: [{ appParam: name, appliedSeq: 3, misfit: null }],
         operation: null,
         durable: false,

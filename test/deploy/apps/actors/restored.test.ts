@@ -307,7 +307,14 @@ describe('an app whose backup is outdated', () => {
       hasGoodValues: false,
       restored: { seq: 1, isOutdated: true },
     };
-    const plan = { map: null, values: [], generation: app.generation, told: false, progress: [], run: null };
+    const plan = {
+      map: null,
+      values: [],
+      generation: app.generation,
+      isApplied: false,
+      progress: [],
+      run: null,
+    };
     const plain = { installAgain: false, isLastGood: false, isNewMachine: false, isTakenBack: false };
     const broken = { step: 'prepare', message: 'postinst failed', exitCode: 100 } as const;
     const ending = { attempt: 1, isTouched: true, isCancelled: false, isPackageBroken: true };

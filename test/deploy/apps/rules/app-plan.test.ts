@@ -49,14 +49,14 @@ function held(change: Partial<HeldApp> = {}): HeldApp {
     appliedGeneration: 4,
     attempts: 0,
     pendingRun: null,
-    values: { greeting: { value: 'hello', toldValue: 'hello', generation: 3 } },
+    values: { greeting: { value: 'hello', appliedValue: 'hello', generation: 3 } },
     mappings: [{ appParam: 'greeting', groveParam: 'hail', appliedSeq: 6 }],
     ...change,
   };
 }
 
 const value = (current: string | null, applied: string | null, generation = 4): HeldValue => {
-  return { value: current, toldValue: applied, generation };
+  return { value: current, appliedValue: applied, generation };
 };
 const waiting = (groveValue: string | null, change: Partial<WaitingValue> = {}): WaitingValue => ({
   appParam: 'greeting',
@@ -81,7 +81,7 @@ function refusal(app: HeldApp, request: AppRequestChange) {
   return result.ok ? null : result.reason;
 }
 
-const nothing: AppPlan = { map: null, values: [], generation: 4, told: false, progress: [], run: null };
+const nothing: AppPlan = { map: null, values: [], generation: 4, isApplied: false, progress: [], run: null };
 
 describe('a change by an operator', () => {
   it('sets the value, counts, and runs what it is for', () => {
@@ -108,7 +108,7 @@ describe('a change by an operator', () => {
   // g[verify apps.defaults]
   it('setting a param to its default stores the value and runs nothing, since the app already has it', () => {
     const plan = planned(held(), [], set('motto', 'none yet'));
-    expect(plan).toMatchObject({ generation: 5, told: true, run: null });
+    expect(plan).toMatchObject({ generation: 5, isApplied: true, run: null });
     expect(effectiveValues(definition, {})).toMatchObject({ motto: 'none yet', greeting: null });
   });
 
@@ -147,12 +147,12 @@ describe('a change by an operator', () => {
 
   it('a change runs nothing for an app that is not installed or that has no command', () => {
     expect(planned(held({ installed: false }), [], set('motto', 'x'))).toMatchObject({
-      told: false,
+      isApplied: false,
       run: null,
     });
     const silent = { ...definition, on_change: null };
     expect(planned(held({ definition: silent }), [], set('motto', 'x'))).toMatchObject({
-      told: true,
+      isApplied: true,
       run: null,
     });
   });
@@ -161,7 +161,11 @@ describe('a change by an operator', () => {
   it('waits with what is to be run until every required param has a value', () => {
     const strict = { ...definition, params: [param('greeting'), param('port', { required: true })] };
     const app = held({ definition: strict, mappings: [], values: {} });
-    expect(planned(app, [], set('greeting', 'x'))).toMatchObject({ generation: 5, told: false, run: null });
+    expect(planned(app, [], set('greeting', 'x'))).toMatchObject({
+      generation: 5,
+      isApplied: false,
+      run: null,
+    });
     const half = { ...app, generation: 5, values: { greeting: value('x', null, 5) } };
     expect(planned(half, [], set('port', '80')).run?.changes.map(({ name }) => name)).toEqual([
       'greeting',
@@ -182,7 +186,7 @@ describe('a mapping', () => {
       map: { appParam: 'motto', groveParam: 'hail' },
       values: [{ name: 'motto', value: 'kia ora' }],
       generation: 5,
-      told: false,
+      isApplied: false,
       progress: [{ appParam: 'motto', appliedSeq: 8, misfit: null }],
       run: {
         reason: 'bound',
@@ -229,7 +233,7 @@ describe('what the grove changed', () => {
         { name: 'motto', value: 'new' },
       ],
       generation: 5,
-      told: false,
+      isApplied: false,
       progress: [
         { appParam: 'greeting', appliedSeq: 9, misfit: null },
         { appParam: 'motto', appliedSeq: 9, misfit: null },
@@ -304,7 +308,7 @@ describe('a change whose earlier operation failed', () => {
 
   it('runs again together with later changes, even if a later change restores the old value', () => {
     const plan = planned(undelivered, [waiting('hello', { pendingSeq: 10 })], null);
-    expect(plan).toMatchObject({ generation: 6, told: false });
+    expect(plan).toMatchObject({ generation: 6, isApplied: false });
     expect(plan.run).toMatchObject({
       attempt: 3,
       groveSeq: 10,

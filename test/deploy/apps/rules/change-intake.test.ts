@@ -12,7 +12,7 @@ const own = appOf('web', { signed: signed('own'), render: [file] });
 const next = appOf('web', { signed: signed('next') });
 const change = { generation: 2, revision: 1, starts: 0, link: null, unknowns: 0 };
 const cause = { step: 'confirm', message: 'no', exitCode: 1 } as const;
-const plan = { map: null, values: [], generation: 2, told: false, progress: [], run: null };
+const plan = { map: null, values: [], generation: 2, isApplied: false, progress: [], run: null };
 const newMotto: rules.AppPlan = {
   ...plan,
   values: [{ name: 'motto', value: 'new' }],

@@ -52,11 +52,11 @@ const apps: readonly rules.AppFacts[] = combined({
   endings: { run: 'undo', count: 3, includesNewest: false },
 }));
 
-const plan = { map: null, values: [], generation: 2, told: false, progress: [], run: null };
+const plan = { map: null, values: [], generation: 2, isApplied: false, progress: [], run: null };
 const plans = [plan, { ...plan, generation: 3, values: [{ name: 'motto', value: '' }] }].flatMap(
   (one): rules.AppPlan[] => [
     one,
-    { ...one, told: true },
+    { ...one, isApplied: true },
     { ...one, run: { reason: 'changed', attempt: 1, groveSeq: null, changes: [] } },
   ],
 );
