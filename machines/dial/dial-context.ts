@@ -7,7 +7,7 @@ import {
   isListed,
   normalisePeerAddresses,
   type RandomState,
-  roundsBetweenTellings,
+  roundsBetweenAdvertisements,
   type SavedRow,
   savedRow,
   seedRandom,
@@ -85,12 +85,12 @@ export interface DialContext {
   readonly wasDialled: boolean;
   readonly isProbing: boolean;
   /** The link count that this node last sent to its peers. */
-  readonly linksTold: number;
+  readonly linksAdvertised: number;
   /** Addresses looked at since the last round, by sender. */
   readonly hintsLooked: Readonly<Record<string, number>>;
   /** Rows that changed since the book was last saved. */
   readonly unsaved: readonly string[];
-  readonly roundsSinceTelling: number;
+  readonly roundsSinceAdvertisement: number;
   /** Rounds until the next trade of a link. A failed trade is repeated in the next round. */
   readonly roundsToTrade: number;
   /** Null when no address change waits to be sent to linked peers. */
@@ -111,7 +111,7 @@ export type DialEffect =
   | { readonly do: 'stop-waiting'; readonly fingerprint: string }
   /** Dial these members, or with null any that are due. Ignored while the node is suspected of being revoked. */
   | { readonly do: 'want'; readonly fingerprints: readonly string[] | null }
-  | { readonly do: 'save-later' | 'save-never' | 'tell-later' | 'want-round' | 'stop-probe' }
+  | { readonly do: 'save-later' | 'save-never' | 'advertise-later' | 'want-round' | 'stop-probe' }
   | { readonly do: 'send'; readonly event: FromDialLoop };
 
 export type DialStep = Step<DialContext, DialEffect>;
@@ -144,11 +144,11 @@ export function initialContext(input: DialInput): DialContext {
     isInDoubt: true,
     wasDialled: false,
     isProbing: false,
-    linksTold: 1,
+    linksAdvertised: 1,
     hintsLooked: {},
     unsaved: [],
     // The first round sends the full address list, because links that came up before it were greeted without addresses.
-    roundsSinceTelling: roundsBetweenTellings,
+    roundsSinceAdvertisement: roundsBetweenAdvertisements,
     roundsToTrade: 0,
     untold: null,
     replacing: null,

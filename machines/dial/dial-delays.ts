@@ -28,7 +28,7 @@ export const dialDelays = {
   /** Changes of the address book are saved together, this long after the first. */
   saveBookDelay: 60_000,
   /** Address changes within this time are sent to linked peers together. */
-  tellPeersDelay: 2_000,
+  advertiseDelay: 2_000,
 };
 
 export const dialTimings: DialTimings = {

@@ -17,6 +17,7 @@ import {
 } from '../../src/protocol/index.ts';
 import type { PeerEntry } from '../../src/protocol/types.ts';
 import { changing, nothing, together } from '../step.ts';
+import { advertiseLater, newsOf } from './dial-advertising.ts';
 import {
   type DialContext,
   type DialEffect,
@@ -26,7 +27,6 @@ import {
   saveBook,
 } from './dial-context.ts';
 import type { HintsHeard } from './dial-events.ts';
-import { newsOf, tellLater } from './dial-telling.ts';
 
 // g[impl dial.hinted]
 export function hintsHeard(context: DialContext, { from, entries }: HintsHeard): DialStep {
@@ -93,7 +93,7 @@ export function hintsHeard(context: DialContext, { from, entries }: HintsHeard):
   return together(
     { changes: { book, hintsLooked }, effects },
     hasNewName ? saveBook({ ...context, book, ...remembered.changes }) : remembered,
-    news.length === 0 ? nothing : tellLater(context, newsOf(...news)),
+    news.length === 0 ? nothing : advertiseLater(context, newsOf(...news)),
   );
 }
 

@@ -1,9 +1,9 @@
 /** The dial loop's steps on a hub: it probes its peers one at a time, and tells its members which of them can be dialled. */
 import { changeRow, nextProbe, proveAddress } from '../../src/protocol/index.ts';
 import { changing, nothing, together } from '../step.ts';
+import { advertiseLater, newsOf } from './dial-advertising.ts';
 import { type DialContext, type DialStep, remember } from './dial-context.ts';
 import type { AddressProbed } from './dial-events.ts';
-import { newsOf, tellLater } from './dial-telling.ts';
 
 // g[impl dial.find-hubs]
 export function probeNext(context: DialContext, among = Object.keys(context.linked)): DialStep {
@@ -25,6 +25,6 @@ export function probeEnded(
     ended,
     changing({ book: changeRow(context.book, fingerprint, { addresses }) }),
     remember(context, [fingerprint]),
-    tellLater(context, newsOf(fingerprint)),
+    advertiseLater(context, newsOf(fingerprint)),
   );
 }

@@ -60,8 +60,8 @@ import {
   recordWith,
   restDelay,
   roundDelay,
+  roundsBetweenAdvertisements,
   roundsBetweenSearches,
-  roundsBetweenTellings,
   roundsBetweenTrades,
   roundsPerFailedDial,
   roundsUntilCutOff,
@@ -72,6 +72,7 @@ import {
   unverifiedDialsPerRound,
 } from '../../src/protocol/index.ts';
 import { chain, changing, nothing, sending, together } from '../step.ts';
+import { advertiseLater, advertiseLinks, newsOf } from './dial-advertising.ts';
 import type { DialAttemptOutput } from './dial-attempt-machine.ts';
 import {
   type DialContext,
@@ -90,13 +91,12 @@ import type {
   LinkUp,
   MembersChanged,
 } from './dial-events.ts';
-import { newsOf, tellLater, tellLinks } from './dial-telling.ts';
 import { keepRemoved, noteAnswer, noteStrangers, rowsOfIntroduced } from './dial-ways-in.ts';
 
 // g[impl dial.round]
 /** A round: refills the allowances, marks the links that lasted as steady, and dials the members that are due. */
 export function haveRound(context: DialContext): DialStep {
-  const rounds = context.roundsSinceTelling + 1;
+  const rounds = context.roundsSinceAdvertisement + 1;
   const counted = countRound(context);
   const refilled = {
     ...context,
@@ -106,20 +106,23 @@ export function haveRound(context: DialContext): DialStep {
   };
   const planned = carryOut(refilled, planRound(refilled));
   const [roundMs, random] = roundDelay(dialTimings, planned.changes.random ?? context.random);
-  const tells = rounds >= roundsBetweenTellings;
+  const advertises = rounds >= roundsBetweenAdvertisements;
   const round: DialStep = {
     changes: {
       roundMs,
       hintsLooked: {},
-      roundsSinceTelling: tells ? 0 : rounds,
+      roundsSinceAdvertisement: advertises ? 0 : rounds,
       ...counted,
       ...planned.changes,
       random,
     },
     effects: planned.effects,
   };
-  const everything = context.roundsSinceTelling === roundsBetweenTellings;
-  return together(round, tells ? tellLater(context, { everything, members: [] }) : tellLinks(context));
+  const everything = context.roundsSinceAdvertisement === roundsBetweenAdvertisements;
+  return together(
+    round,
+    advertises ? advertiseLater(context, { everything, members: [] }) : advertiseLinks(context),
+  );
 }
 
 // g[impl dial.allowance] g[impl dial.cut-off]
@@ -247,14 +250,14 @@ export function linkUp(context: DialContext, event: LinkUp): DialStep {
   const isKnown = provenList(row) === provenList({ addresses });
   if (isKnown && hasReach(row, 'dialled') === hasReach({ addresses }, 'dialled')) {
     const announced =
-      own.length === 0 ? tellLinks({ ...proved, linked }) : tellLater(context, newsOf(...own));
+      own.length === 0 ? advertiseLinks({ ...proved, linked }) : advertiseLater(context, newsOf(...own));
     return together(up, remember(proved, [fingerprint]), announced);
   }
   // Saves a newly proven address at once. A node killed before the next regular save might otherwise know no address
   // of its grove.
   const unsaved = [...new Set([...context.unsaved, fingerprint])];
   const news = isRoutineLink(context, addresses) ? newsOf(...own) : newsOf(...own, fingerprint);
-  return together(up, saveBook({ ...proved, unsaved }), tellLater(context, news));
+  return together(up, saveBook({ ...proved, unsaved }), advertiseLater(context, news));
 }
 
 // g[impl hint.routine]
@@ -432,7 +435,7 @@ function followMembers(context: DialContext, event: MembersChanged, gone: readon
   return together(
     { changes, effects },
     learnt.length === 0 ? nothing : saveBook({ ...context, ...changes }),
-    gone.length + own.length === 0 ? nothing : tellLater(context, newsOf(...own)),
+    gone.length + own.length === 0 ? nothing : advertiseLater(context, newsOf(...own)),
   );
 }
 
@@ -477,7 +480,7 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
     ? nothing
     : together(
         changing({ ownAddresses, listensOnLoopback }),
-        tellLater(context, newsOf(context.fingerprint)),
+        advertiseLater(context, newsOf(context.fingerprint)),
       );
 }
 

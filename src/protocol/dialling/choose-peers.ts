@@ -5,7 +5,7 @@ import { addressesPerPeerMax, namesPerPeerMax, peersEntriesMax } from '../limits
 import type { PeerEntry } from '../types.ts';
 import { parseAddress } from './address.ts';
 import { type Book, type BookRow, isMarkShared, mayAnswer } from './book.ts';
-import { isTellable } from './judge-hints.ts';
+import { isAdvertisable } from './judge-hints.ts';
 import { parseNamedAddress } from './named-address.ts';
 
 interface PeersView {
@@ -115,7 +115,7 @@ function ownWordOf(fingerprint: string, row: BookRow | undefined): readonly stri
 function tellable(addresses: readonly string[], listensOnLoopback: boolean): readonly string[] {
   const all = addresses.filter((text) => {
     const address = parseAddress(text);
-    return address !== null && isTellable(address, listensOnLoopback);
+    return address !== null && isAdvertisable(address, listensOnLoopback);
   });
   // Bridges of containers must not crowd out the only address that a site with the other IP version can dial.
   const other = all.findIndex((text) => text.startsWith('[') !== all[0]?.startsWith('['));

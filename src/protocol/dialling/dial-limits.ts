@@ -58,7 +58,7 @@ export const lastReachedMax = 2;
 export const spreadMsPerMember = 5;
 
 /** The list of addresses for greetings is drawn anew after this many rounds: about five minutes. */
-export const roundsBetweenTellings = 10;
+export const roundsBetweenAdvertisements = 10;
 
 assert(linksMin <= linksMax && linksMax <= meshMembersMax, 'a grove just above a mesh can fill its links');
 assert(lastReachedMax < dialsMax, 'a node without a link also dials members that never answered');

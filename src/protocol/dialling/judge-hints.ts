@@ -74,14 +74,14 @@ export function judgeHints(entries: readonly PeerEntry[], hintContext: HintConte
 
 // g[impl hint.addresses]
 /** Whether one node may tell another this address: loopback only makes sense within one machine. */
-export function isTellable(address: Address, listensOnLoopback: boolean): boolean {
+export function isAdvertisable(address: Address, listensOnLoopback: boolean): boolean {
   return address.kind === 'unicast' || (address.kind === 'loopback' && listensOnLoopback);
 }
 
 /** The canonical text of a hint that could be dialled, or null. */
 function usableHint(text: string, hintContext: HintContext): string | null {
   const address = parseAddress(text);
-  if (address === null || !isTellable(address, hintContext.listensOnLoopback)) return null;
+  if (address === null || !isAdvertisable(address, hintContext.listensOnLoopback)) return null;
   const canonical = formatAddress(address);
   return hintContext.ownAddresses.includes(canonical) ? null : canonical;
 }

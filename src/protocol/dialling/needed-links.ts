@@ -75,7 +75,7 @@ function dependsOnUs({ metered }: LinksView, row: BookRow | undefined): boolean 
  * The links that a node says it has: one, too few, or enough. A node that nobody dials and whose own dials fail
  * cannot easily replace a link, so it never has enough.
  */
-export function linksToTell(view: LinksView & { readonly wasDialled: boolean }): number {
+export function linksToAdvertise(view: LinksView & { readonly wasDialled: boolean }): number {
   const count = Object.keys(view.linked).length;
   if (count <= 1) return 1;
   const isFew = count < linksMin || (!view.wasDialled && knowsSilentMembers(view));

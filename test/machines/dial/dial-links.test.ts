@@ -78,7 +78,7 @@ describe('failed dials', () => {
     expect(loop.children()).toEqual([]);
     expect(loop.network.open.size).toBe(0);
     expect(loop.context().book).toEqual({});
-    loop.clock.advance(dialDelays.tellPeersDelay + dialDelays.saveBookDelay);
+    loop.clock.advance(dialDelays.advertiseDelay + dialDelays.saveBookDelay);
     expect(loop.clock.pending).toBe(1);
   });
 

@@ -4,7 +4,7 @@ import { initialTransition, transition } from 'xstate';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';
 import { dialMachine } from '../../../machines/dial/dial-machine.ts';
 import { haveRound } from '../../../machines/dial/dial-steps.ts';
-import { roundsBetweenTellings } from '../../../src/protocol/index.ts';
+import { roundsBetweenAdvertisements } from '../../../src/protocol/index.ts';
 import type { PeerEntry } from '../../../src/protocol/types.ts';
 import { addressOf, fingerprintOf, inputFor, membersUpTo, own, startLoop } from './dial-harness.ts';
 
@@ -175,11 +175,11 @@ describe('the dial loop', () => {
   // g[verify hint.when]
   it('sends peers several changed addresses together, and nothing while nothing changes', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     expect(announced(loop)).toEqual([{ entries: [own], news: [own] }]);
     loop.linkUp(1, 'outbound');
     loop.linkUp(2, 'outbound');
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     expect(announced(loop)).toEqual([{ entries: membersUpTo(2), news: membersUpTo(2) }]);
     loop.linkDown(1, true);
     loop.linkUp(1, 'outbound');
@@ -197,15 +197,15 @@ describe('the dial loop', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
     expect(loop.context().untold).toEqual({ everything: true, members: [] });
     loop.linkUp(1, 'outbound');
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     expect(announced(loop)).toEqual([{ entries: membersUpTo(1), news: membersUpTo(1) }]);
     expect(loop.context().untold).toBeNull();
     loop.linkUp(2, 'outbound');
-    const waiting = { ...loop.context(), roundsSinceTelling: roundsBetweenTellings };
+    const waiting = { ...loop.context(), roundsSinceAdvertisement: roundsBetweenAdvertisements };
     expect(waiting.untold).toEqual({ everything: false, members: [fingerprintOf(2)] });
     const { changes, effects } = haveRound(waiting);
     expect(changes.untold).toEqual({ everything: true, members: [fingerprintOf(2)] });
-    expect(effects).not.toContainEqual({ do: 'tell-later' });
+    expect(effects).not.toContainEqual({ do: 'advertise-later' });
   });
 
   // g[verify hint.when]
@@ -214,22 +214,22 @@ describe('the dial loop', () => {
     loop.linkUp(1, 'outbound');
     loop.linkUp(2, 'outbound');
     loop.linkUp(3, 'outbound');
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     loop.take('peers.changed');
     loop.send({ type: 'members.changed', members: membersUpTo(2) });
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     expect(announced(loop)).toEqual([{ entries: membersUpTo(2), news: [] }]);
     loop.send({
       type: 'addresses.changed',
       ownAddresses: ['[::ffff:192.0.2.9]:1'],
       listensOnLoopback: false,
     });
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     const [changed] = loop.take('peers.changed');
     expect(changed?.news).toMatchObject([{ fingerprint: own, addresses: ['192.0.2.9:1'] }]);
     expect(changed?.entries).toHaveLength(3);
     loop.send({ type: 'addresses.changed', ownAddresses: ['192.0.2.9:1'], listensOnLoopback: false });
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     expect(announced(loop)).toEqual([]);
   });
 
@@ -331,8 +331,8 @@ describe('the dial loop', () => {
 it('in a large grove a new link is news for peers only while links are missing, or when the member has another address', () => {
   const loop = startLoop(inputFor(70, { rows: [] }));
   const news = () => {
-    loop.clock.advance(dialDelays.tellPeersDelay);
-    return announced(loop).flatMap((telling) => telling.news);
+    loop.clock.advance(dialDelays.advertiseDelay);
+    return announced(loop).flatMap((advertising) => advertising.news);
   };
   news();
   for (let member = 1; member <= 7; member += 1) loop.linkUp(member, 'outbound');

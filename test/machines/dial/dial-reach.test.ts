@@ -221,7 +221,7 @@ describe('a hub', () => {
     };
     for (const [index, source] of [named, forwarded, mapped].entries())
       loop.linkUp(index + 1, 'inbound', source);
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     expect(announcedSources()).toEqual([]);
     loop.linkUp(4, 'inbound', upgraded);
     hint(loop, 1, entry(1, { addresses: [named] }));
@@ -235,9 +235,9 @@ describe('a hub', () => {
   it('tells its members of a newly marked peer also in its first round, while their links still count', () => {
     const loop = startLoop(inputFor(99, { rows: [] }));
     for (let index = 1; index <= 20; index += 1) loop.linkUp(index);
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     hint(loop, 2, entry(2, { links: 2, dialled: true }));
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     expect(loop.take('peers.changed').at(-1)?.news).toContainEqual(
       expect.objectContaining({ fingerprint: fingerprintOf(2), dialled: true }),
     );
@@ -250,7 +250,7 @@ describe('a hub', () => {
     loop.linkDown(1, true);
     loop.linkUp(1, 'outbound');
     loop.linkUp(2, 'outbound');
-    loop.clock.advance(dialDelays.tellPeersDelay);
+    loop.clock.advance(dialDelays.advertiseDelay);
     const marked = loop
       .take('peers.changed')
       .at(-1)

@@ -238,7 +238,7 @@ export const dialModel: Model<DialMachine, DialMemory> = {
   view: ({ context, value }) => ({
     suspected: value.members === 'suspected',
     more: context.more,
-    telling: context.untold !== null,
+    advertising: context.untold !== null,
     peers: Object.fromEntries(
       context.members
         .filter((member) => member !== 'us')
@@ -267,10 +267,10 @@ export const dialModel: Model<DialMachine, DialMemory> = {
     judge: judgeDial,
     // The walks count rounds and failed dials.
     matters: ({ allowance }) => allowance > 0,
-    view: ({ suspected, more, telling, peers, size }) => ({
+    view: ({ suspected, more, advertising, peers, size }) => ({
       suspected,
       more,
-      telling,
+      advertising,
       peers: Object.fromEntries(
         Object.entries(peers).map(([peer, known]) => {
           const { phase, failures, unsteady, links, trading } = known;

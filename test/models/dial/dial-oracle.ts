@@ -43,7 +43,7 @@ export interface DialMemory {
   readonly untilTrade: number;
   /** A peer is due, but the limit of parallel dials is reached: it is dialled when one of them ends. */
   readonly more: boolean;
-  readonly telling: boolean;
+  readonly advertising: boolean;
   /** Dials that may still fail, and the rounds since they last grew. */
   readonly allowance: number;
   readonly sinceAllowance: number;
@@ -102,7 +102,7 @@ export function beginDial(
     suspected: false,
     untilTrade: 0,
     more: false,
-    telling: true,
+    advertising: true,
     allowance: allowed.saved,
     sinceAllowance: 0,
     unheard: 0,
@@ -182,11 +182,11 @@ function judgePlans(
     /^xstate\.after\.(round|suspected)Interval/.test(event.type),
   ).length;
   demand(rounds === 1, 'there is one next round');
-  const telling = plans('tell.due').length;
+  const advertising = plans('advertise.due').length;
   const isSent = to(rows, 'parent').some(({ type }) => type === 'peers.changed');
-  demand(telling <= 1, 'changes are told together');
-  demand(!isSent || before.telling, 'peers are told when it is due');
-  return { ...next, telling: telling === 1 };
+  demand(advertising <= 1, 'changes are told together');
+  demand(!isSent || before.advertising, 'peers are told when it is due');
+  return { ...next, advertising: advertising === 1 };
 }
 
 function judgeSaid({ memory, retires, said }: Expectation, rows: readonly Row[]): void {

@@ -1,12 +1,12 @@
 /** Decides when linked peers are sent addresses of members, and which ones. */
-import { choosePeers, entriesOf, linksToTell } from '../../src/protocol/index.ts';
+import { choosePeers, entriesOf, linksToAdvertise } from '../../src/protocol/index.ts';
 import { changing, nothing } from '../step.ts';
 import type { DialContext, DialStep, UnsentAddresses } from './dial-context.ts';
 
 // g[impl hint.when]
-export function tellPeers(context: DialContext): DialStep {
+export function advertisePeers(context: DialContext): DialStep {
   const { book, linked, listensOnLoopback, at, untold: unsent } = context;
-  const links = linksToTell(context);
+  const links = linksToAdvertise(context);
   const says = {
     links,
     ...(context.metered && { metered: true as const }),
@@ -16,29 +16,29 @@ export function tellPeers(context: DialContext): DialStep {
   const view = { book, linked, own, listensOnLoopback, at, random: context.random };
   const [entries, random] = choosePeers(view);
   const changed = unsent?.members ?? [];
-  const isOwnNews = links !== context.linksTold || changed.includes(own.fingerprint);
+  const isOwnNews = links !== context.linksAdvertised || changed.includes(own.fingerprint);
   const others = changed.filter((fingerprint) => fingerprint !== own.fingerprint);
   const news = unsent?.everything
     ? entries
     : entriesOf(view, isOwnNews ? [own.fingerprint, ...others] : others);
   return {
-    changes: { untold: null, random, linksTold: links },
+    changes: { untold: null, random, linksAdvertised: links },
     effects: [{ do: 'send', event: { type: 'peers.changed', entries, news } }],
   };
 }
 
 /** Adds changes to those that will be sent to linked peers together. */
-export function tellLater({ untold: unsent }: DialContext, more: UnsentAddresses): DialStep {
-  if (unsent === null) return { changes: { untold: more }, effects: [{ do: 'tell-later' }] };
+export function advertiseLater({ untold: unsent }: DialContext, more: UnsentAddresses): DialStep {
+  if (unsent === null) return { changes: { untold: more }, effects: [{ do: 'advertise-later' }] };
   const members = [...new Set([...unsent.members, ...more.members])];
   return changing({ untold: { everything: unsent.everything || more.everything, members } });
 }
 
 // g[impl hint.links]
 /** Schedules a `peers` message when the link count to report differs from the one last sent. */
-export function tellLinks(context: DialContext): DialStep {
-  return context.untold === null && linksToTell(context) !== context.linksTold
-    ? tellLater(context, newsOf())
+export function advertiseLinks(context: DialContext): DialStep {
+  return context.untold === null && linksToAdvertise(context) !== context.linksAdvertised
+    ? advertiseLater(context, newsOf())
     : nothing;
 }
 
