@@ -5,7 +5,7 @@ import type { DialContext, DialStep, UnsentAddresses } from './dial-context.ts';
 
 // g[impl hint.when]
 export function advertisePeers(context: DialContext): DialStep {
-  const { book, linked, listensOnLoopback, at, untold: unsent } = context;
+  const { book, linked, listensOnLoopback, at, unsent } = context;
   const links = linksToAdvertise(context);
   const says = {
     links,
@@ -22,22 +22,22 @@ export function advertisePeers(context: DialContext): DialStep {
     ? entries
     : entriesOf(view, isOwnNews ? [own.fingerprint, ...others] : others);
   return {
-    changes: { untold: null, random, linksAdvertised: links },
+    changes: { unsent: null, random, linksAdvertised: links },
     effects: [{ do: 'send', event: { type: 'peers.changed', entries, news } }],
   };
 }
 
 /** Adds changes to those that will be sent to linked peers together. */
-export function advertiseLater({ untold: unsent }: DialContext, more: UnsentAddresses): DialStep {
-  if (unsent === null) return { changes: { untold: more }, effects: [{ do: 'advertise-later' }] };
+export function advertiseLater({ unsent }: DialContext, more: UnsentAddresses): DialStep {
+  if (unsent === null) return { changes: { unsent: more }, effects: [{ do: 'advertise-later' }] };
   const members = [...new Set([...unsent.members, ...more.members])];
-  return changing({ untold: { everything: unsent.everything || more.everything, members } });
+  return changing({ unsent: { everything: unsent.everything || more.everything, members } });
 }
 
 // g[impl hint.links]
 /** Schedules a `peers` message when the link count to report differs from the one last sent. */
 export function advertiseLinks(context: DialContext): DialStep {
-  return context.untold === null && linksToAdvertise(context) !== context.linksAdvertised
+  return context.unsent === null && linksToAdvertise(context) !== context.linksAdvertised
     ? advertiseLater(context, newsOf())
     : nothing;
 }

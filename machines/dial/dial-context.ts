@@ -94,7 +94,7 @@ export interface DialContext {
   /** Rounds until the next trade of a link. A failed trade is repeated in the next round. */
   readonly roundsToTrade: number;
   /** Null when no address change waits to be sent to linked peers. */
-  readonly untold: UnsentAddresses | null;
+  readonly unsent: UnsentAddresses | null;
   /** While a takeover waits for members: the leader that it replaces. */
   readonly replacing: string | null;
   /** The latest timestamp that an event carried, RFC 3339 UTC. */
@@ -150,7 +150,7 @@ export function initialContext(input: DialInput): DialContext {
     // The first round sends the full address list, because links that came up before it were greeted without addresses.
     roundsSinceAdvertisement: roundsBetweenAdvertisements,
     roundsToTrade: 0,
-    untold: null,
+    unsent: null,
     replacing: null,
     at,
   };

@@ -195,16 +195,16 @@ describe('the dial loop', () => {
   // g[verify hint.when]
   it('sends peers the full address list when it is due at the same time as changed addresses', () => {
     const loop = startLoop(inputFor(3, { rows: [] }));
-    expect(loop.context().untold).toEqual({ everything: true, members: [] });
+    expect(loop.context().unsent).toEqual({ everything: true, members: [] });
     loop.linkUp(1, 'outbound');
     loop.clock.advance(dialDelays.advertiseDelay);
     expect(announced(loop)).toEqual([{ entries: membersUpTo(1), news: membersUpTo(1) }]);
-    expect(loop.context().untold).toBeNull();
+    expect(loop.context().unsent).toBeNull();
     loop.linkUp(2, 'outbound');
     const waiting = { ...loop.context(), roundsSinceAdvertisement: roundsBetweenAdvertisements };
-    expect(waiting.untold).toEqual({ everything: false, members: [fingerprintOf(2)] });
+    expect(waiting.unsent).toEqual({ everything: false, members: [fingerprintOf(2)] });
     const { changes, effects } = haveRound(waiting);
-    expect(changes.untold).toEqual({ everything: true, members: [fingerprintOf(2)] });
+    expect(changes.unsent).toEqual({ everything: true, members: [fingerprintOf(2)] });
     expect(effects).not.toContainEqual({ do: 'advertise-later' });
   });
 

@@ -238,7 +238,7 @@ export const dialModel: Model<DialMachine, DialMemory> = {
   view: ({ context, value }) => ({
     suspected: value.members === 'suspected',
     more: context.more,
-    advertising: context.untold !== null,
+    advertising: context.unsent !== null,
     peers: Object.fromEntries(
       context.members
         .filter((member) => member !== 'us')
