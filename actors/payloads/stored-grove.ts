@@ -32,7 +32,7 @@ export function storedGrove(needs: StoredNeeds): Omit<StoreReopened, 'type'> {
     healed,
     membership,
     revoked: isRevoked,
-    companions: listing?.payload.members.map(({ fp }) => fp) ?? [],
+    formerMembers: listing?.payload.members.map(({ fp }) => fp) ?? [],
     revocationVoices: store.note(revocationVoicesNote),
     book: store.peers().flatMap(knownRow),
     reports: storedReports(ports, reporter),

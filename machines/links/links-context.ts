@@ -67,7 +67,7 @@ export interface NodeFacts {
   readonly membership: Membership | null;
   readonly revoked: boolean;
   /** Of a removed node: the members of the last payload that listed it. Empty while the node is a member. */
-  readonly companions: readonly string[];
+  readonly formerMembers: readonly string[];
   readonly join: JoinInProgress | null;
   /** Whether there is a publisher. */
   readonly publishes: boolean;
@@ -105,7 +105,7 @@ export function initialLinksContext(input: LinksInput): LinksContext {
   return {
     membership: null,
     revoked: false,
-    companions: [],
+    formerMembers: [],
     join: null,
     publishes: false,
     gate: null,
@@ -123,11 +123,7 @@ export function callersOf(join: JoinInProgress | null): readonly string[] {
   return join?.leaderDials === true ? [join.pin.leaderFingerprint] : (join?.callers ?? []).toSorted();
 }
 
-export function membersToDial({
-  membership,
-  revoked,
-  companions: formerMembers,
-}: LinkFacts): readonly string[] {
+export function membersToDial({ membership, revoked, formerMembers }: LinkFacts): readonly string[] {
   if (membership === null) return [];
   if (!revoked) return membership.members;
   return formerMembers.length > 0 ? formerMembers : [membership.leaderFingerprint];

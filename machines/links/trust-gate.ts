@@ -80,7 +80,7 @@ export function trustLeader({ membership }: LinkFacts): LinkStep {
  * A removed node accepts links of its former fellow members and dials them every ten minutes, because one of them
  * may have a newer payload. So may a member that a thief removed before this node.
  */
-export function trustFormerMembers({ companions: formerMembers, membership }: LinkFacts): LinkStep {
+export function trustFormerMembers({ formerMembers, membership }: LinkFacts): LinkStep {
   if (formerMembers.length === 0) return nothing;
   const seq = membership?.version.seq ?? 0;
   const event = { type: 'trust.set' as const, members: formerMembers, seq, admitsFormer: true };

@@ -60,7 +60,7 @@ export function passWorldChange(
   };
 }
 
-export function askFormerMembers({ companions: formerMembers }: SupervisorContext): SupervisorStep {
+export function askFormerMembers({ formerMembers }: SupervisorContext): SupervisorStep {
   return sending(
     { do: 'dialLoop', event: { type: 'members.changed', members: formerMembers } },
     { do: 'dialLoop', event: { type: 'revocation.suspected', on: true } },
@@ -100,7 +100,7 @@ export function restApplier({ membership }: SupervisorContext): SupervisorStep {
 
 /** Sends address-book rows to the bookkeeper, and keeps each member's latest row for a restarted dial loop. */
 export function saveBook(
-  { book, membership, companions: formerMembers }: SupervisorContext,
+  { book, membership, formerMembers }: SupervisorContext,
   event: BookSave,
 ): SupervisorStep {
   const saved = new Set(event.rows.map(({ fingerprint }) => fingerprint));

@@ -52,7 +52,7 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
   // g[impl terms.removed]
   const formerMembers = revokesUs && membership.succession !== undefined ? formerMembersOf(context) : [];
   const book = formerMembers.length > 0 ? {} : bookAfter(context, event);
-  const taken = { membership, revoked: revokesUs, companions: formerMembers, ...book };
+  const taken = { membership, revoked: revokesUs, formerMembers, ...book };
   const reports = reportTaken(context, event);
   if (revokesUs) {
     const { lineBytes } = membership;
@@ -84,11 +84,7 @@ function reportTaken(context: SupervisorContext, event: PayloadApplied): readonl
 }
 
 /** The members that a removed node keeps asking for a newer payload: those of the last payload that listed the node. */
-function formerMembersOf({
-  membership,
-  revoked,
-  companions: formerMembers,
-}: SupervisorContext): readonly string[] {
+function formerMembersOf({ membership, revoked, formerMembers }: SupervisorContext): readonly string[] {
   return revoked ? formerMembers : (membership?.members ?? []);
 }
 
@@ -100,7 +96,7 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
     changes: {
       membership,
       revoked: false,
-      companions: [],
+      formerMembers: [],
       revocationVoices: removalReportersAfter(context, membership),
       ...bookAfter(context, event),
     },

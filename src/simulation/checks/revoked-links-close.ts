@@ -34,7 +34,7 @@ function strangerOf(world: World, node: SimulatedNode): string | null {
   if (process === null || membership === null || membership === undefined) return null;
   // A removed node may keep links to its former members: one that accepts it has a payload which lists it again.
   const members =
-    revoked === true ? [membership.leaderFingerprint, ...(context?.companions ?? [])] : membership.members;
+    revoked === true ? [membership.leaderFingerprint, ...(context?.formerMembers ?? [])] : membership.members;
   for (const link of process.transport.links) {
     const isOpen = link.isAccepted && !link.isOver && !link.isClosing;
     if (!isOpen || isListed(members, link.fingerprint)) continue;

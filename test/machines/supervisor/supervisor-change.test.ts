@@ -23,7 +23,7 @@ import { pair } from './with-links.ts';
 type Event = Parameters<typeof pair.transition>[1];
 
 const departed = { type: 'grove.departed' } as const;
-const resume = { ...inputOf(), type: 'grove.resume', actor: operator, companions: [] } as const;
+const resume = { ...inputOf(), type: 'grove.resume', actor: operator, formerMembers: [] } as const;
 const refusal = { code: 'not_found', message: 'no' } as const;
 
 /** The state after the events, and all answers on the way. */

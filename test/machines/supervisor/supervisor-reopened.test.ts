@@ -11,7 +11,7 @@ const reopened: StoreReopened = {
   type: 'store.reopened',
   membership: current,
   revoked: false,
-  companions: [],
+  formerMembers: [],
   book: [],
   reports: ByFingerprint.of<never>([]),
   rejoinRoute: null,
