@@ -44,7 +44,7 @@ function boardOf(system: System): Notices {
       revoked: false,
       degraded: null,
       book: [],
-      revocationVoices: [],
+      revocationReporters: [],
     },
     links: { links: {}, conflicts: {} },
     tree: undefined,

@@ -5,7 +5,7 @@ import type { SupervisorContext } from './supervisor/supervisor-context.ts';
 /** By the supervisor. `book` is the address book as it was last saved. */
 export type LifeNotice = Pick<
   SupervisorContext,
-  'membership' | 'revoked' | 'degraded' | 'book' | 'rejoinRoute' | 'revocationVoices'
+  'membership' | 'revoked' | 'degraded' | 'book' | 'rejoinRoute' | 'revocationReporters'
 > & {
   readonly ownFingerprint: string;
 };

@@ -11,7 +11,7 @@ import { lastListing } from './last-listing.ts';
 import { restoreOwnRows } from './own-values.ts';
 
 /** Fingerprints of the members that said, without proof, that this node was removed. */
-export const revocationVoicesNote = declareNote<readonly string[]>('revocationVoices', []);
+export const revocationReportersNote = declareNote<readonly string[]>('revocationVoices', []);
 
 type StoredNeeds = Needs<'cache' | 'work' | 'reporter', 'store' | 'signer'>;
 
@@ -33,7 +33,7 @@ export function storedGrove(needs: StoredNeeds): Omit<StoreReopened, 'type'> {
     membership,
     revoked: isRevoked,
     formerMembers: listing?.payload.members.map(({ fp }) => fp) ?? [],
-    revocationVoices: store.note(revocationVoicesNote),
+    revocationReporters: store.note(revocationReportersNote),
     book: store.peers().flatMap(knownRow),
     reports: storedReports(ports, reporter),
   };

@@ -144,10 +144,10 @@ export function welcomePeer(context: LinkFacts, event: PeerGreeted): LinkStep {
   // g[impl gossip.suspicion]
   // A greeting withdraws the peer's report of this node's removal, unless the peer is ahead: members greet a removed node too. If the
   // peer's newer payload lists this node again, that payload clears all such reports.
-  if (record.ahead !== undefined || !context.revocationVoices.includes(fingerprint))
+  if (record.ahead !== undefined || !context.revocationReporters.includes(fingerprint))
     return { changes: {}, effects };
-  const revocationReporters = context.revocationVoices.filter((reporter) => reporter !== fingerprint);
-  return { changes: { revocationVoices: revocationReporters }, effects };
+  const revocationReporters = context.revocationReporters.filter((reporter) => reporter !== fingerprint);
+  return { changes: { revocationReporters }, effects };
 }
 
 // g[impl removal.sent-nothing-else] g[impl removal.still-heard]
@@ -308,8 +308,8 @@ export function hearRevocation(context: LinkFacts, event: PeerClosed): LinkStep 
   // A hand-over continues despite reports of removal: its grant either has the best rank, or was withdrawn and loses anyway.
   const takesHandedOver = publishes && membership?.succession?.next === input.ownFingerprint;
   if (takesHandedOver || !saysRemoved(context, event)) return nothing;
-  const reporters = context.revocationVoices.filter((reporter) => reporter !== event.fingerprint);
-  return changing({ revocationVoices: [...reporters, event.fingerprint].slice(-revocationReportsMin) });
+  const reporters = context.revocationReporters.filter((reporter) => reporter !== event.fingerprint);
+  return changing({ revocationReporters: [...reporters, event.fingerprint].slice(-revocationReportsMin) });
 }
 
 /**
@@ -326,7 +326,7 @@ export function saysRemoved(context: LinkFacts, event: PeerClosed): boolean {
 
 /** Forgets the reports of this node's removal that a new payload outdates. */
 export function forgetRemovalReports(
-  { revocationVoices: revocationReporters, membership, join, publishes }: LinkFacts,
+  { revocationReporters, membership, join, publishes }: LinkFacts,
   { node }: NodeChanged,
 ): LinkStep {
   // A links actor that has just started keeps the reports of removal that were stored with the current payload.
@@ -334,10 +334,7 @@ export function forgetRemovalReports(
   if (isStarting || revocationReporters.length === 0 || node.revoked || node.membership === membership)
     return nothing;
   return changing({
-    revocationVoices: removalReportersAfter(
-      { revocationVoices: revocationReporters, membership },
-      node.membership,
-    ),
+    revocationReporters: removalReportersAfter({ revocationReporters, membership }, node.membership),
   });
 }
 

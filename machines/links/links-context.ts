@@ -55,7 +55,7 @@ export interface LinkMemory {
   /** Fingerprints that two processes use, and when each conflict was last seen, RFC 3339 UTC. */
   readonly conflicts: { readonly [fingerprint: string]: string };
   /** The peers that closed a link with the report that this node was removed. */
-  readonly revocationVoices: readonly string[];
+  readonly revocationReporters: readonly string[];
   /** The addresses that each newly linked peer is sent. */
   readonly peerEntries: readonly PeerEntry[];
   /** The peers of links that failed within the window, once for each failure. */
@@ -154,7 +154,7 @@ export function doubtOf({ recovering }: Pick<LinkRecord, 'recovering'>): Pick<Li
  * the node anew. A leader's own next version proves nothing, and drops only the reports of members that it removes.
  */
 export function removalReportersAfter(
-  { revocationVoices: revocationReporters, membership }: Pick<LinkFacts, 'revocationVoices' | 'membership'>,
+  { revocationReporters, membership }: Pick<LinkFacts, 'revocationReporters' | 'membership'>,
   next: Membership | null,
 ): readonly string[] {
   const goesOnLeading =

@@ -10,8 +10,8 @@ export type Subscriber = (typeof subscribers)[number];
 /** The node's place in its grove has changed. `membersRemoved` is present when a payload changed the list of members. */
 export type NodeChanged = {
   readonly type: 'node.changed';
-  /** Includes the stored `revocationVoices` when the node returns to a grove, because the links actor cleared them on leaving. */
-  readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationVoices'>>;
+  /** Includes the stored `revocationReporters` when the node returns to a grove, because the links actor cleared them on leaving. */
+  readonly node: NodeFacts & Partial<Pick<LinkMemory, 'revocationReporters'>>;
   readonly membersRemoved?: readonly string[] | undefined;
 };
 /** The subscriber has just started, and needs an event for each open link. */

@@ -55,7 +55,7 @@ export function closeRevoked(context: LinkFacts): LinkStep {
 /** Also forgets the peers of the grove. */
 export function closeLeaving(context: LinkFacts): LinkStep {
   const { effects } = closeLinks(context, closeCodes.ok, leavingReason);
-  return { changes: { revocationVoices: [], peerEntries: [], boots: {}, conflicts: {} }, effects };
+  return { changes: { revocationReporters: [], peerEntries: [], boots: {}, conflicts: {} }, effects };
 }
 
 export function trustNobody(context: LinkFacts): LinkStep {

@@ -17,22 +17,19 @@ export function greetedPeerCount({ links }: SupervisorContext): number {
 export function noteLinks(context: SupervisorContext, event: LinksChanged): SupervisorStep {
   const { join, ...changes } = event.changes;
   const isRunning = join != null && join.requestId === context.join?.requestId;
-  const { revocationVoices: reporters } = changes;
+  const { revocationReporters: reporters } = changes;
   // g[impl removal.no-take-over]
   const saving: SupervisorEffect[] =
     reporters === undefined || context.membership === null
       ? []
-      : [{ do: 'bookkeeper', event: { type: 'voices.save', voices: reporters } }];
+      : [{ do: 'bookkeeper', event: { type: 'reporters.save', reporters } }];
   return {
     changes: isRunning ? { ...changes, join } : changes,
     effects: saving.concat(event.events.map((happened) => ({ do: 'emit', event: happened }))),
   };
 }
 
-export function isSuspected({
-  revocationVoices: revocationReporters,
-  membership,
-}: SupervisorContext): boolean {
+export function isSuspected({ revocationReporters, membership }: SupervisorContext): boolean {
   const leader = membership?.leaderFingerprint ?? '';
   return revocationReporters.length >= revocationReportsMin || revocationReporters.includes(leader);
 }

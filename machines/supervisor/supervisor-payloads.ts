@@ -72,7 +72,7 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
   };
   // The links actor drops outdated reports of removal too, but the supervisor needs the result now to choose its next state.
   return {
-    changes: { revocationVoices: removalReportersAfter(context, membership), ...taken },
+    changes: { revocationReporters: removalReportersAfter(context, membership), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
   };
 }
@@ -97,7 +97,7 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
       membership,
       revoked: false,
       formerMembers: [],
-      revocationVoices: removalReportersAfter(context, membership),
+      revocationReporters: removalReportersAfter(context, membership),
       ...bookAfter(context, event),
     },
     effects: [

@@ -22,10 +22,7 @@ export function overridesMembers({ change }: Pick<Publish, 'change'>): boolean {
 
 // g[impl removal.no-take-over]
 /** One member's report of the removal is enough: the operator can override it, and a wrong takeover undoes later changes. */
-export function knowsOfRemoval({
-  revoked,
-  revocationVoices: revocationReporters,
-}: SupervisorContext): boolean {
+export function knowsOfRemoval({ revoked, revocationReporters }: SupervisorContext): boolean {
   return revoked || revocationReporters.length > 0;
 }
 
@@ -76,11 +73,8 @@ export function refuseAsRemoved({ publishing }: SupervisorContext): SupervisorSt
 }
 
 /** Another member has just said that this node was removed. */
-export function hearsOfRemoval(
-  { revocationVoices: revocationReporters }: SupervisorContext,
-  event: SupervisorEvent,
-): boolean {
-  const reporters = event.type === 'links.changed' ? event.changes.revocationVoices : undefined;
+export function hearsOfRemoval({ revocationReporters }: SupervisorContext, event: SupervisorEvent): boolean {
+  const reporters = event.type === 'links.changed' ? event.changes.revocationReporters : undefined;
   return reporters?.some((reporter) => !revocationReporters.includes(reporter)) ?? false;
 }
 

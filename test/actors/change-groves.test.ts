@@ -1,7 +1,7 @@
 /** Joining another grove in place of one's own, and a recovery that trusts nothing of the stolen key. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { joinInstead, type SettledRequest } from '../../actors/index.ts';
-import { revocationVoicesNote } from '../../actors/payloads/stored-grove.ts';
+import { revocationReportersNote } from '../../actors/payloads/stored-grove.ts';
 import { signRecovery } from '../../src/protocol/index.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
 import { forged, HandMadePeer } from './hand-made-peer.ts';
@@ -72,7 +72,7 @@ describe('join --instead', () => {
     grove.network.heal(leader.transport, again.transport);
     await leader.change({ kind: 'invite', member: again.member });
     grove.advance(700_000);
-    expect([again.seq, again.store.note(revocationVoicesNote)]).toEqual([leader.seq, []]);
+    expect([again.seq, again.store.note(revocationReportersNote)]).toEqual([leader.seq, []]);
   });
 
   it('leaves a leader its whole grove when the join fails, and the members follow it on', async () => {

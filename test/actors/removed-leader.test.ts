@@ -106,7 +106,7 @@ it('a leader that is told of its removal takes changes only while a linked membe
   await informed.stop();
   const follower = grove.node(4, { directory: stale });
   grove.advance(35_000);
-  expect(old.context.revocationVoices).toEqual([informed.fingerprint]);
+  expect(old.context.revocationReporters).toEqual([informed.fingerprint]);
   expect(await old.set('release', 'followed')).toMatchObject({ ok: true });
   expect(await old.change({ kind: 'standby', add: false, fp: second.fingerprint })).toMatchObject(
     toldRemoved,
@@ -143,10 +143,10 @@ it('a removed leader that lacks its removal remembers the word of it, refuses a 
   grove.advance(35_000);
   const set = [{ name: 'release', kind: 'text', value: '3' }] as const;
   expect(await restarted.change({ kind: 'params', set, unset: [] }, force)).toMatchObject({ ok: true });
-  expect(restarted.context.revocationVoices).toEqual([informed.fingerprint]);
+  expect(restarted.context.revocationReporters).toEqual([informed.fingerprint]);
   await restarted.stop();
   const old = grove.node(1, { directory: first });
-  expect(old.context.revocationVoices).toEqual([informed.fingerprint]);
+  expect(old.context.revocationReporters).toEqual([informed.fingerprint]);
   grove.advance(35_000);
   expect(old.state).toEqual({ member: 'leading' });
   const refused = { reason: { details: { removed: true } } };

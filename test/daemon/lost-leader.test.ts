@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { relayStateOf } from '../../actors/index.ts';
 import { recoveryKeyPlaceNote } from '../../actors/payloads/leader-notes.ts';
-import { revocationVoicesNote } from '../../actors/payloads/stored-grove.ts';
+import { revocationReportersNote } from '../../actors/payloads/stored-grove.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { openStore } from '../../src/store/index.ts';
 import { ctl } from '../cli/ctl.ts';
@@ -248,7 +248,7 @@ it('`status` and a dry run say that a leader refuses changes because it was told
   const [former, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   await Promise.all([former.close(), site.close()]);
   const store = openStore({ directory: former.dataDir });
-  store.keepNotes(revocationVoicesNote.of([site.fingerprint]));
+  store.keepNotes(revocationReportersNote.of([site.fingerprint]));
   store.close();
   const office = await restarted(former);
 

@@ -31,8 +31,8 @@ export async function stillAway(parts: DeployView, fingerprints: readonly string
 export async function hasOnlyDeadLinks(parts: DeployView): Promise<boolean> {
   const seemsFollowed = () => {
     const notices = noticesOf(parts.system.supervisor.system);
-    const { membership, revocationVoices } = notices.supervisor;
-    return membership?.role === 'leader' && revocationVoices.length === 0 && isFollowed(notices);
+    const { membership, revocationReporters } = notices.supervisor;
+    return membership?.role === 'leader' && revocationReporters.length === 0 && isFollowed(notices);
   };
   const answered = new Set<string>();
   const routes = () => [...connectedPeers(parts).keys()].map((fp) => [fp]);

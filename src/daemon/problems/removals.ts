@@ -6,11 +6,7 @@ import { problemOf, recoveryKeyFileName, shortFingerprint } from '../../protocol
 import type { ControlSources } from '../control/control-sources.ts';
 
 export function removalProblems(parts: ControlSources): readonly Problem[] {
-  const {
-    membership,
-    revoked,
-    revocationVoices: revocationReporters,
-  } = parts.system.supervisor.getSnapshot().context;
+  const { membership, revoked, revocationReporters } = parts.system.supervisor.getSnapshot().context;
   const replaced = revocationReporters.length > 0 ? [problemOf('suspected-revoked', { leads: true })] : [];
   const leads = membership?.role === 'leader' && !revoked;
   return [

@@ -244,7 +244,7 @@ describe('leaving', () => {
     expect(departed.snapshot.context).toMatchObject({
       membership: null,
       revoked: false,
-      revocationVoices: [],
+      revocationReporters: [],
       book: [],
       boots: {},
       leaving: null,

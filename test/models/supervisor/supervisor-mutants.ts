@@ -96,7 +96,7 @@ export const mutants: Model<SupervisorMachine, SupervisorMemory>['mutants'] = [
     mistake: 'a member that is told so by one other thinks itself revoked',
     machine: machine.provide({
       guards: {
-        isSuspected: ({ context }) => context.revocationVoices.length > 0,
+        isSuspected: ({ context }) => context.revocationReporters.length > 0,
         isUnsuspected: () => false,
       },
     }),
