@@ -84,10 +84,10 @@ describe('a stored grove that the disk damaged', () => {
         at: '2026-05-07T12:00:00Z',
         verify: createVerifier(),
       });
-      const wayBack = store.note(rejoinRouteNote);
+      const rejoinRoute = store.note(rejoinRouteNote);
       store.close();
       lock?.release();
-      expect([healed, wayBack?.confirmed.seq]).toEqual(['the database has lost its newest writes', 4]);
+      expect([healed, rejoinRoute?.confirmed.seq]).toEqual(['the database has lost its newest writes', 4]);
     },
   );
 
