@@ -192,9 +192,9 @@ describe('a real Prometheus', () => {
     expect(spawnSync('promtool', ['check', 'rules', join(documents, 'alerts.yml')]).status).toBe(0);
     await expect.poll(() => firing(address)).toContainEqual(['GroveNoLinks', page.host]);
     expect(await firing(address)).not.toContainEqual(['GroveTrialPaused', page.host]);
-    await leader.ask('grove', 'invite', '7e'.repeat(32), 'tester');
-    await leader.ask('grove', 'param', 'set', 'release', '1.6', '--try-on', 'tester', '--accept=untried');
-    await leader.ask('grove', 'revoke', 'tester');
+    await leader.ask('grove', 'invite', '7e'.repeat(32), 'canary');
+    await leader.ask('grove', 'param', 'set', 'release', '1.6', '--try-on', 'canary', '--accept=untried');
+    await leader.ask('grove', 'revoke', 'canary');
     await expect.poll(() => firing(address)).toContainEqual(['GroveTrialPaused', page.host]);
     expect(mailed()).toMatch(/^Trial \d+ is paused/);
     expect((await firing(address)).join()).not.toMatch(/GroveTrialAborted|GroveNoLeaderWatched/);

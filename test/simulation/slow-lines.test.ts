@@ -33,8 +33,8 @@ it('a member that catches up on 150 KB at 128 kbit/s gets one copy, although fiv
 
 // g[verify payload.patch]
 it('a trial of one short value beside 150 KB of settings costs a site under 5 KB until its promotion', () => {
-  const [tester, bystander] = [2, 3];
-  const sites = [tester, bystander];
+  const [canary, bystander] = [2, 3];
+  const sites = [canary, bystander];
   const large = ['about', 'motd', 'zones'].map((name) => ({ name, value: 'x'.repeat(50_000) }));
   const plan = [
     ...at(0, { do: 'settings', set: [...large, { name: 'greeting', value: 'old' }] }),
@@ -46,7 +46,7 @@ it('a trial of one short value beside 150 KB of settings costs a site under 5 KB
   expect(bytesReceived[bystander]).toBeGreaterThan(150_000);
   world.traffic.reset();
   const set = [{ name: 'greeting', value: 'new' }];
-  const trial = { nodes: [tester], bakeSeconds: 7, promotes: true };
+  const trial = { nodes: [canary], bakeSeconds: 7, promotes: true };
   carryOut(world, { at: 0, do: 'settings', set, try: trial }, { backups: new Map() });
   const greetings = () => sites.map((node) => world.node(node).programs.told.get('web')?.greeting);
   world.run(2 * second);

@@ -257,9 +257,9 @@ function triedProblem(current: Payload, next: Payload, { triedHours }: SettingsE
   const { set, unset } = differenceOf(allValues(current), allValues(next));
   const changed = [...set, ...unset].filter(({ name }) => names.has(name));
   if (changed.length === 0) return null;
-  const ofTesters = new Set(trial.members.flatMap((fp) => changedNames(current, next, fp)));
-  for (const name of triedHours ?? []) ofTesters.delete(name);
-  const place = changed.find((one) => tried.has(placeKey(one)) || ofTesters.has(one.name));
+  const ofCanaries = new Set(trial.members.flatMap((fp) => changedNames(current, next, fp)));
+  for (const name of triedHours ?? []) ofCanaries.delete(name);
+  const place = changed.find((one) => tried.has(placeKey(one)) || ofCanaries.has(one.name));
   return place === undefined ? null : underTrial(place.name, trial);
 }
 

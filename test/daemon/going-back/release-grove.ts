@@ -114,7 +114,7 @@ export class ReleaseGrove {
     this.settle();
   }
 
-  deploy(title: string, on = 'sites', testers?: readonly number[]): Promise<void> {
+  deploy(title: string, on = 'sites', canaries?: readonly number[]): Promise<void> {
     const shop = {
       app: 'shop',
       user: 'root',
@@ -123,7 +123,7 @@ export class ReleaseGrove {
       confirm: true,
       ...this.fields,
     };
-    const members = testers?.map((number) => this.node(number).fingerprint);
+    const members = canaries?.map((number) => this.node(number).fingerprint);
     const value = this.#key.sign(`${JSON.stringify(shop)}\n`);
     const read = readSignedApp(value);
     if (read.ok) this.#titles.set(read.value.digest, title);

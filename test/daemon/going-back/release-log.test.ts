@@ -363,12 +363,12 @@ it('the fleet says whether an app has a release to go back to, also after a fail
 it.each([
   ['as the published release', undefined],
   ['on trial', places.staging],
-])('the fleet counts no unproven release that has just failed elsewhere %s', async (_title, testers) => {
+])('the fleet counts no unproven release that has just failed elsewhere %s', async (_title, canaries) => {
   await sites.deploy('B');
   await sites.publish({ kind: 'hand-over', fp: own(2) });
   sites.leaderNumber = 2;
   expect(await canRollBack()).toBe(true);
   sites.brokenOn.set('A', places.staging);
-  await sites.deploy('A', 'staging', testers);
+  await sites.deploy('A', 'staging', canaries);
   expect([await sites.wayBack(), await canRollBack()]).toEqual([['not_found'], false]);
 });

@@ -238,23 +238,23 @@ it('makes a member a candidate for trials while it watches, in either form', asy
     OperatedNode,
   ];
   await leader.request('/grove/params/set', { name: 'flag', value: 'off' });
-  async function testers(): Promise<readonly string[] | undefined> {
+  async function canaries(): Promise<readonly string[] | undefined> {
     await leader.request('/grove/params/set', { name: 'flag', value: 'on', try_on: 1, bake_secs: 3_600 });
     const members = payloadOf(leader).trial?.members;
     await leader.request('/grove/trial/abort');
     return members;
   }
-  const expectTesters = (...nodes: OperatedNode[]) =>
+  const expectCanaries = (...nodes: OperatedNode[]) =>
     expect
-      .poll(testers, { timeout: 30_000, interval: 500 })
+      .poll(canaries, { timeout: 30_000, interval: 500 })
       .toEqual(nodes.map(({ fingerprint }) => fingerprint));
   const one = watched(north, 'flag');
-  await expectTesters(north);
+  await expectCanaries(north);
   one.stop();
   const list = watchedTogether(south, 'other', 'flag');
-  await expectTesters(south);
+  await expectCanaries(south);
   list.stop();
-  await expectTesters();
+  await expectCanaries();
 });
 
 // i[verify library.status] g[verify healing.leader]

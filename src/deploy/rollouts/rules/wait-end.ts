@@ -4,7 +4,7 @@
  * It runs in the client, which alone knows the time waited and the options. So it reads only what every leader answers, and takes
  * the states of members as text, because a newer leader may know others.
  */
-import type { TrialMember } from '../../trials/rules/judge-tester.ts';
+import type { TrialMember } from '../../trials/rules/judge-canary.ts';
 import { appsAwaitingWindow, type WindowWait, windowWaits } from '../../windows/rules/window-waits.ts';
 import { type ChangeProgress, prospectOf } from './change-progress.ts';
 import { holdsUpWait } from './member-status.ts';

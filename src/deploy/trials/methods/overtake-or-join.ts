@@ -31,8 +31,8 @@ export async function planBesideWaiting(
   if (waiting === undefined || !alone.ok || changedPlaces(current, after).all.length === 0) return alone;
   const { trial, plan, isWanted } = waiting;
   // Any member may be in a later wave.
-  const testers = wanted.waves.length > 0 ? null : (alone.value.change.tryOn?.members ?? []);
-  if (mayOvertake(node, current, after, trial, testers))
+  const canaries = wanted.waves.length > 0 ? null : (alone.value.change.tryOn?.members ?? []);
+  if (mayOvertake(node, current, after, trial, canaries))
     return withNotes(
       alone,
       `This change overtakes trial ${trial.id}, which waits for windows. The leader takes that trial up again afterwards.`,

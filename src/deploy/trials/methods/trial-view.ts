@@ -324,9 +324,9 @@ function keptValuesNote(
   current: Payload,
 ): string | null {
   const chosen = new Set(trial.members);
-  const testers = judged.filter(({ fp }) => chosen.has(fp));
+  const canaries = judged.filter(({ fp }) => chosen.has(fp));
   const note = (namesOf: typeof keptNames, words: (names: string, labels: string) => string) => {
-    const kept = testers.flatMap((member) =>
+    const kept = canaries.flatMap((member) =>
       namesOf(member, payload, current).map((name) => ({ name, label: member.label })),
     );
     const all = (field: 'name' | 'label') => listText([...new Set(kept.map((one) => one[field]))].sort(), '');

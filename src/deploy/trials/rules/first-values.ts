@@ -64,7 +64,7 @@ export function namesToTry(
   return [...kinds].flatMap(([name, kind]) => (kind === 'app' || !isFollowed(name) ? [name] : []));
 }
 
-/** A tester reports the params of its tried definitions, so signed apps are read from the payload. */
+/** A canary reports the params of its tried definitions, so signed apps are read from the payload. */
 function followersIn(current: Payload, followedBy: FollowedBy) {
   const inForce = withoutTrial(current);
   return (member: JudgedMember, name: string) => [

@@ -6,12 +6,12 @@ import type { Place, Trial } from '../../../protocol/types.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
 import { appsWithClosedWindow, windowParamsOf } from '../../windows/rules/window-waits.ts';
 import { appsFollowing, type ChangedPlaces, followedPlaces } from './changed-places.ts';
-import type { Tester } from './judge-tester.ts';
+import type { Canary } from './judge-canary.ts';
 
 // g[impl trial.waiting]
 /** A member that has not answered, or has been silent since before its window opened, may have begun. */
-export function isUnbegun(testers: readonly Tester[]): boolean {
-  const concerned = testers.filter(({ state }) => state !== 'no-evidence');
+export function isUnbegun(canaries: readonly Canary[]): boolean {
+  const concerned = canaries.filter(({ state }) => state !== 'no-evidence');
   return (
     concerned.length > 0 &&
     concerned.every(({ window_opens_at, apps }) => window_opens_at !== undefined && apps?.followed === 0)
@@ -20,10 +20,10 @@ export function isUnbegun(testers: readonly Tester[]): boolean {
 
 // g[impl trial.overtaken]
 /** Whether a trial of the change on these members would wait for a window. */
-export function needsWindow(testers: readonly JudgedMember[], changed: ChangedPlaces): boolean {
-  return testers.some(
-    (tester) =>
-      appsWithClosedWindow(tester.evidence.heard?.report, namesOf(followedPlaces(tester, changed))).length >
+export function needsWindow(canaries: readonly JudgedMember[], changed: ChangedPlaces): boolean {
+  return canaries.some(
+    (canary) =>
+      appsWithClosedWindow(canary.evidence.heard?.report, namesOf(followedPlaces(canary, changed))).length >
       0,
   );
 }
@@ -59,14 +59,14 @@ export function changesOnlyHours(members: readonly JudgedMember[], changed: Chan
 }
 
 // g[impl trial.hours]
-/** Whether the place holds the hours of a tester's window, and no app gets it as a value. */
+/** Whether the place holds the hours of a canary's window, and no app gets it as a value. */
 export function isOnlyHours(
   place: Place,
-  testers: readonly JudgedMember[],
+  canaries: readonly JudgedMember[],
   members: readonly JudgedMember[],
 ): boolean {
   return (
-    windowParams(testers).has(place.name) &&
+    windowParams(canaries).has(place.name) &&
     members.every((member) => appsFollowing(member, place).length === 0)
   );
 }

@@ -7,6 +7,7 @@ import {
   actor,
   apply,
   bakeMs,
+  canaries,
   formGrove,
   grove,
   install,
@@ -23,7 +24,6 @@ import {
   startAgain,
   status,
   step,
-  testers,
   tryRelease,
   two,
 } from './trial-grove.ts';
@@ -48,7 +48,7 @@ describe('the evidence for a change', () => {
 
   it('comes from members of each level, those with a health check first', async () => {
     await apply({ set: both, ...job });
-    expect(await testers()).toEqual(['node-3', 'node-4']);
+    expect(await canaries()).toEqual(['node-3', 'node-4']);
   });
 
   it('is missing without a reachable member: the trial is refused, and when forced it is never promoted by itself', async () => {
@@ -85,7 +85,7 @@ describe('the evidence for a change', () => {
     grove.advance(bakeMs);
     expect(ranWith(other)).not.toContain('1.7');
     expect(await apply({ set: both, ...job })).not.toHaveProperty('value.left_out');
-    expect(await testers()).toEqual(['node-4']);
+    expect(await canaries()).toEqual(['node-4']);
   });
 
   // g[verify trial.left-out]
@@ -217,7 +217,7 @@ it('chooses reachable members whose apps follow a changed param, and the leader 
   await install(shop({ follow: { release: 'motto' } }), [other]);
   const choose = async (try_on: number) => {
     expect(await apply({ set: [release(`1.6.${leader.seq}`)], ...job, try_on })).toMatchObject({ ok: true });
-    const chosen = await testers();
+    const chosen = await canaries();
     await step('abort', (await status()).id);
     grove.advance(20_000);
     return chosen;

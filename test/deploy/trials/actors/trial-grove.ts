@@ -125,7 +125,7 @@ export const release = (value: string, on?: string) => ({
 });
 export const apply = (request: Parameters<ReturnType<typeof settings>['apply']>[0]) =>
   settings().apply({ dry_run: false, ...request }, actor);
-export const testers = async () => (await status()).members.map(({ label }) => label).sort();
+export const canaries = async () => (await status()).members.map(({ label }) => label).sort();
 export const needsForce = (text: string) => ({
   reason: { message: expect.stringContaining(text), details: { needs_force: true } },
 });

@@ -9,6 +9,7 @@ import { create, paramOf } from '../../apps/actors/app-fixture.ts';
 import {
   actor,
   bakeMs,
+  canaries,
   formGrove,
   grove,
   install,
@@ -28,7 +29,6 @@ import {
   started,
   status,
   step,
-  testers,
   tryEdit,
   tryRelease,
   two,
@@ -334,7 +334,7 @@ describe('a secret for some readers', () => {
   it('gets trial members only from the readers of its old or new value', async () => {
     const secret = { name: 'key', kind: 'password' as const, value: 'the key that is tried' };
     expect(await settings().set({ ...secret, try_on: 3 }, actor)).toMatchObject({ ok: true });
-    expect(await testers()).toEqual(['node-2']);
+    expect(await canaries()).toEqual(['node-2']);
   });
 
   it('fails its trial on a member that it takes the secret from', async () => {

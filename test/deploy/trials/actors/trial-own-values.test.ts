@@ -4,6 +4,7 @@ import { paramOf } from '../../apps/actors/app-fixture.ts';
 import {
   apply,
   bakeMs,
+  canaries,
   confirm,
   formGrove,
   grove,
@@ -17,7 +18,6 @@ import {
   release,
   shop,
   status,
-  testers,
   two,
 } from './trial-grove.ts';
 
@@ -42,7 +42,7 @@ describe('the own values of one param', () => {
     const answer = await apply({ set: [release('1.6'), ...sites.map(town)], ...job });
     expect(answer).toMatchObject(noting(/^2 members outside the trial/));
     expect(answer).not.toMatchObject(noting(/more than/));
-    expect(await testers()).toEqual(['node-2']);
+    expect(await canaries()).toEqual(['node-2']);
     grove.advance(bakeMs + 20_000);
     expect([one, two, other].map((node) => ranWith(node, 'PARAM_TOWN').at(-1))).toEqual(
       sites.map((on) => town(on).value),
@@ -54,7 +54,7 @@ describe('the own values of one param', () => {
     [2, sites.map(town), ['node-2', 'node-3']],
   ])('are tried within the number %i', async (try_on, set, expected) => {
     await apply({ set, ...job, try_on });
-    expect(await testers()).toEqual(expected);
+    expect(await canaries()).toEqual(expected);
   });
 
   it('are tried on one member for each app, and a note explains the choice', async () => {
@@ -71,7 +71,7 @@ describe('the own values of one param', () => {
     grove.advance(bakeMs);
     expect((await status()).state).toBe('aborted');
     await apply({ set: [bad, release('1.6', 'node-2')], ...job });
-    expect(await testers()).toEqual(['node-4']);
+    expect(await canaries()).toEqual(['node-4']);
   });
 });
 

@@ -48,9 +48,9 @@ describe('a file that is applied during a trial', () => {
     expect(await apply({ set: [...tried, release('1.4', 'node-4')] })).toMatchObject({
       value: { seq: id + 1, trial: id },
     });
-    const ofTester = { set: [...tried, release('1.4', 'node-2')] };
-    expect(await apply(ofTester)).toMatchObject({ reason: { code: 'operation_in_progress' } });
-    expect(await apply({ ...ofTester, dry_run: true })).toMatchObject({
+    const ofCanary = { set: [...tried, release('1.4', 'node-2')] };
+    expect(await apply(ofCanary)).toMatchObject({ reason: { code: 'operation_in_progress' } });
+    expect(await apply({ ...ofCanary, dry_run: true })).toMatchObject({
       value: { changes: [{ new_value: '1.4' }] },
     });
   });

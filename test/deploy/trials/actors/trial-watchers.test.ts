@@ -6,6 +6,7 @@ import {
   actor,
   apply,
   bakeMs,
+  canaries,
   formGrove,
   grove,
   install,
@@ -24,7 +25,6 @@ import {
   shop,
   startAgain,
   status,
-  testers,
   two,
 } from './trial-grove.ts';
 
@@ -63,7 +63,7 @@ describe('a change that only watchers follow', () => {
   it('is tried on the leader if only the leader watches', async () => {
     watch([leader]);
     await apply({ set: [flag('on')], ...job });
-    expect(await testers()).toEqual(['node-1']);
+    expect(await canaries()).toEqual(['node-1']);
   });
 
   it('is tried for each group, and a secret only on its readers', async () => {
@@ -74,11 +74,11 @@ describe('a change that only watchers follow', () => {
     ];
     await apply({ groups });
     await apply({ set: [flag('a', 'north'), flag('b', 'south')], ...job });
-    expect(await testers()).toEqual(['node-2', 'node-4']);
+    expect(await canaries()).toEqual(['node-2', 'node-4']);
     grove.advance(2 * bakeMs);
     const password = { name: 'password', value: 'x', secret: true, for: ['node-3'] };
     expect(await settings().set({ ...password, ...job }, actor)).toMatchObject({ ok: true });
-    expect(await testers()).toEqual(['node-3']);
+    expect(await canaries()).toEqual(['node-3']);
   });
 
   it('bakes on, no longer and no shorter, when the watcher ends and another begins', async () => {
@@ -113,10 +113,10 @@ describe('a change that only watchers follow', () => {
     watch([two], manyNames);
     watch([other]);
     await apply({ set: [flag('on')], ...job });
-    expect(await testers()).toEqual(['node-4']);
+    expect(await canaries()).toEqual(['node-4']);
     grove.advance(2 * bakeMs);
     await apply({ set: [{ name: 'name-1999', value: 'on' }], ...job });
-    expect(await testers()).toEqual(['node-3']);
+    expect(await canaries()).toEqual(['node-3']);
   });
 
   it('is neither refused nor left out when no member of the trial watches', async () => {
@@ -157,9 +157,9 @@ describe('a change that only watchers follow', () => {
     await other.stop();
     grove.advance(5_000);
     await apply({ set: [flag('on')], ...job, waves: [{ percent: 100 }, ['node-4']] });
-    expect(await testers()).toEqual(['node-2']);
+    expect(await canaries()).toEqual(['node-2']);
     grove.advance(bakeMs + 15_000);
-    expect(await testers()).toEqual(['node-2', 'node-3']);
+    expect(await canaries()).toEqual(['node-2', 'node-3']);
     grove.advance(bakeMs + 15_000);
     expect(await status()).toMatchObject({ state: 'promoted' });
   });
@@ -283,9 +283,9 @@ describe('a change that apps and watchers follow', () => {
 
   it('is tried in the app first, and on watchers up to the wanted number', async () => {
     expect(await apply({ set: [release('1.6')], ...job })).toMatchObject(noted('none is in the trial'));
-    expect(await testers()).toEqual(['node-4']);
+    expect(await canaries()).toEqual(['node-4']);
     await apply({ set: [release('1.7')], ...job, try_on: 2 });
-    expect(await testers()).toEqual(['node-2', 'node-4']);
+    expect(await canaries()).toEqual(['node-2', 'node-4']);
   });
 
   it('still needs the evidence of the app', async () => {

@@ -7,6 +7,7 @@ import {
   apply,
   bakeMs,
   byValue,
+  canaries,
   formGrove,
   grove,
   install,
@@ -22,7 +23,6 @@ import {
   shop,
   startAgain,
   status,
-  testers,
   tryRelease,
   two,
 } from './trial-grove.ts';
@@ -112,7 +112,7 @@ describe('a trial in waves', () => {
 
   it('bakes each wave that adds a member, also after a restart of the leader', async () => {
     grove.advance(bakeMs + 10_000);
-    expect(await testers()).toEqual(['node-2', 'node-4']);
+    expect(await canaries()).toEqual(['node-2', 'node-4']);
     await leader.crash();
     startAgain(leader);
     grove.advance(bakeMs + 20_000);

@@ -3,8 +3,8 @@ import { listedAppsOf, problemEntry, shortFingerprint, someOf } from '../../../.
 import type { Member, Trial } from '../../../../protocol/types.ts';
 import { type Setback, setbacksMax } from '../../../trials/rules/bake.ts';
 import {
+  type CanaryReason,
   type NotedSetback,
-  type TesterReason,
   type TrialNotes,
   watchedWave,
 } from '../../../trials/rules/trial-notes.ts';
@@ -47,7 +47,7 @@ export function trialFailures(
   id: number,
   { reasons = [], setbacks = [] }: Partial<TrialNotes> = {},
   members: readonly Member[] = [],
-  ownReasonOf: (reason: TesterReason) => string,
+  ownReasonOf: (reason: CanaryReason) => string,
 ): AbortedTrial['failures'] {
   const failed = reasons.flatMap((reason) => {
     const { trial, fingerprint, trouble } = reason;
