@@ -7,7 +7,7 @@ import type { Json, Refusal, Result } from '../../src/protocol/types.ts';
 
 export type SettledRequest = Result<{ readonly [key: string]: Json }, Refusal>;
 
-interface RequestDesk {
+interface PendingRequests {
   /** Registers a request and sends it. `send` is null when the node accepts no more requests. */
   take(requestId: string, answer: (result: SettledRequest) => void, send: (() => void) | null): void;
   settle(settled: RequestSettled): void;
@@ -15,7 +15,7 @@ interface RequestDesk {
   close(): void;
 }
 
-export function createRequestDesk(): RequestDesk {
+export function createPendingRequests(): PendingRequests {
   const waiting = new Map<string, (result: SettledRequest) => void>();
 
   function settle({ requestId, verdict }: RequestSettled): void {
