@@ -7,7 +7,7 @@ import { graceSecondsDefault } from '../../deploy/rules.ts';
 import { hashOf } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
-import { type DeskParts, NewsDesk, notifierNote, storedNotes } from './news-desk.ts';
+import { type AlertParts, AlertState, notifierNote, storedNotes } from './alert-state.ts';
 import { type NewsLooked, notifierDelays, notifierMachine, type PostEnded } from './notifier-machine.ts';
 import { postMessage } from './post-message.ts';
 
@@ -22,7 +22,7 @@ const failuresMin = 3;
 
 /** The notifier's entry in the table of the daemon's actors. False without the option `notify`. */
 export function provideNotifier(
-  parts: DeskParts,
+  parts: AlertParts,
   { notify: url, notifyAfter = graceSecondsDefault }: NotifyOptions,
   post = postMessage,
 ) {
@@ -31,12 +31,12 @@ export function provideNotifier(
     return false as const;
   }
   const graceMs = notifyAfter * 1_000;
-  const desk = new NewsDesk(parts, hashOf(url), graceMs);
+  const alerts = new AlertState(parts, hashOf(url), graceMs);
   return notifierMachine.provide({
     actors: {
-      saveAtStop: callbackActor(() => () => desk.keepGoodbyes()),
+      saveAtStop: callbackActor(() => () => alerts.keepGoodbyes()),
       post: callbackActor(({ inbox, sendBack }) => {
-        const { text, markTold } = desk.draft();
+        const { text, markTold } = alerts.draft();
         const ending = new AbortController();
         const ended = inbox.callback('post.ended', (cause: string | null) => {
           if (cause === null) markTold();
@@ -49,7 +49,7 @@ export function provideNotifier(
       }),
     },
     actions: {
-      look: ({ self }) => sendFrom<NewsLooked>(self, self, { type: 'news.looked', isDue: desk.look() }),
+      look: ({ self }) => sendFrom<NewsLooked>(self, self, { type: 'news.looked', isDue: alerts.look() }),
       logFailure: (_, { failures, cause }) =>
         parts.log[failures === 1 ? 'warn' : 'debug'](
           { host: new URL(url).hostname, detail: cause },
@@ -69,7 +69,7 @@ export function notifierProblems(
 }
 
 /** So that the same URL counts as new when the option returns, and its receiver hears nothing of the time between. */
-function forgetReceiver({ store, log }: DeskParts): void {
+function forgetReceiver({ store, log }: AlertParts): void {
   if (storedNotes(store) === null) return;
   whenStoreFails(
     () => store.keepNotes(notifierNote.of(null)),

@@ -32,7 +32,7 @@ import type { NodeLog } from '../log.ts';
 
 export const notifierNote = declareNote<NotifierNotes | null>('notifier', null);
 
-export interface DeskParts extends Pick<ControlSources, 'system' | 'store' | 'clock'> {
+export interface AlertParts extends Pick<ControlSources, 'system' | 'store' | 'clock'> {
   readonly served: Pick<ServedNode, 'ownFingerprint' | 'status'>;
   readonly log: NodeLog;
 }
@@ -42,8 +42,8 @@ const abortedMax = 100;
 /** After a longer time without a look, nobody knows what has lasted meanwhile. */
 const lookGapMsMax = 60_000;
 
-export class NewsDesk {
-  readonly #parts: DeskParts;
+export class AlertState {
+  readonly #parts: AlertParts;
   readonly #digest: string;
   readonly #graceMs: number;
   /** Null until the store could be read. */
@@ -57,7 +57,7 @@ export class NewsDesk {
   #news: News | null = null;
 
   /** `digest`: of the URL. */
-  constructor(parts: DeskParts, digest: string, graceMs: number) {
+  constructor(parts: AlertParts, digest: string, graceMs: number) {
     this.#parts = parts;
     this.#digest = digest;
     this.#graceMs = graceMs;
@@ -159,7 +159,7 @@ export class NewsDesk {
 }
 
 /** Null also when the database cannot be read, which is a problem of `status`. */
-export function storedNotes(store: DeskParts['store']): NotifierNotes | null {
+export function storedNotes(store: AlertParts['store']): NotifierNotes | null {
   return whenStoreFails(
     () => store.note(notifierNote),
     () => null,
@@ -167,7 +167,7 @@ export function storedNotes(store: DeskParts['store']): NotifierNotes | null {
 }
 
 /** Empty while the database cannot be read, which is a problem of `status`. */
-function failuresIn(parts: DeskParts, id: number): AbortedTrial['failures'] {
+function failuresIn(parts: AlertParts, id: number): AbortedTrial['failures'] {
   const ownReasonOf = (reason: CanaryReason) =>
     parts.system.reporter.reasonOf(reason.fingerprint, reason)?.own ?? '';
   return whenStoreFails(
@@ -177,7 +177,7 @@ function failuresIn(parts: DeskParts, id: number): AbortedTrial['failures'] {
 }
 
 /** Takes the verdicts without the words of `rollout`, which cost more than the judging. */
-function viewOf(parts: DeskParts): NodeView {
+function viewOf(parts: AlertParts): NodeView {
   const { served, system, clock } = parts;
   const [id, summary] = [system.membership?.trial?.id, runningTrialSummary({ system, clock })];
   const isPaused = id !== undefined && summary?.state === 'paused';
