@@ -1,4 +1,4 @@
-/** Hands the `enrolment` messages of the wires to the enrolment desk, which lives outside the actor system. */
+/** Hands the `enrolment` messages of the wires to the enrolment service, which lives outside the actor system. */
 import { enrolmentsName, sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { EnrolmentHeard, LinkEnded, LinkReady } from '../../machines/peer/peer-events.ts';
 import type { EnrolmentLines, EnrolmentListener, EnrolmentPeer } from '../../src/ports/enrolment-lines.ts';
@@ -7,7 +7,7 @@ import type { EnrolmentMessage } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { LinkTable } from './link-table.ts';
 
-/** Represents the enrolment desk in the actor system, so that its messages have a sender and a receiver. */
+/** Represents the enrolment service in the actor system, so that its messages have a sender and a receiver. */
 export function enrolmentsActor({
   enrolments,
   links,
@@ -22,7 +22,7 @@ export function enrolmentsActor({
         if (event.type === 'enrolment.heard') return enrolments.heard(linkId, event.message);
         if (event.type === 'link.ended') return enrolments.gone(linkId);
         const link = links?.get(linkId) ?? null;
-        // The desk keeps its peers when this actor is replaced, so the sender is looked up for each message.
+        // The enrolment service keeps its peers when this actor is replaced, so the sender is looked up for each message.
         if (link !== null)
           enrolments.greeted(link, (message) =>
             sendFrom(system.get(enrolmentsName) ?? self, wireOfLink(system, linkId), message),

@@ -17,7 +17,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
   const notes = [...(answer.notes ?? [])];
   const withdrawn: string[] = [];
   for (const { fingerprint, label } of removed) {
-    for (const { id, hash, isValid } of enrolment.desk.tokensOf(fingerprint)) {
+    for (const { id, hash, isValid } of enrolment.service.tokensOf(fingerprint)) {
       if (keepsToken) {
         if (isValid)
           notes.push(
@@ -25,7 +25,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
           );
         continue;
       }
-      enrolment.desk.withdraw(hash);
+      enrolment.service.withdraw(hash);
       recordAudit(node, {
         method: '/grove/token/withdraw',
         summary: `enrolment token ${id} of ${label}`,

@@ -7,7 +7,7 @@
 
 import type { Making } from '../ports/key-makings.ts';
 import type { Named } from '../text/index.ts';
-import type { EnrolmentDesk } from './enrolment/desk.ts';
+import type { EnrolmentService } from './enrolment/service.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import type { MethodCall } from './method.ts';
 import type { KeyLegacy } from './results.ts';
@@ -17,7 +17,7 @@ export interface RevokedKey extends Named, KeyLegacy {}
 
 interface Sources {
   readonly keys: AuthorisedKeys;
-  readonly enrolment: { readonly desk: Pick<EnrolmentDesk, 'list'> };
+  readonly enrolment: { readonly service: Pick<EnrolmentService, 'list'> };
 }
 
 // i[impl keys.legacy]
@@ -84,5 +84,5 @@ function makingsOf({ keys }: Sources): readonly Making[] {
 }
 
 function validTokens({ enrolment }: Sources) {
-  return enrolment.desk.list().filter(({ state }) => state === 'valid');
+  return enrolment.service.list().filter(({ state }) => state === 'valid');
 }

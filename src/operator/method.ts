@@ -6,8 +6,8 @@
 import type * as z from 'zod';
 import type { Json, Refusal, RequestActor, Result } from '../protocol/types.ts';
 import type { Endpoint } from '../transport/index.ts';
-import type { EnrolmentDesk } from './enrolment/desk.ts';
 import type { EnrolmentServer } from './enrolment/server.ts';
+import type { EnrolmentService } from './enrolment/service.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import type { Surroundings } from './results.ts';
@@ -52,7 +52,7 @@ export interface ServerParts<Node extends ServedNode = ServedNode> {
   readonly methods: ReadonlyMap<string, { readonly role: Role }>;
   readonly keys: AuthorisedKeys;
   readonly endpoint: Endpoint;
-  readonly enrolment: { readonly desk: EnrolmentDesk; readonly server: EnrolmentServer };
+  readonly enrolment: { readonly service: EnrolmentService; readonly server: EnrolmentServer };
   readonly version: string;
   readonly hostname: string;
   /** Whole seconds since the node started. */

@@ -112,7 +112,7 @@ export const inviteMethods = {
       }
       const invited = { fp: fingerprint, label: newLabel };
       // A replacement may use the room that is kept for removals, and keys of secrets must not make it fail there.
-      const key = replace === true ? undefined : call.enrolment.desk.keyOfRefused(fingerprint);
+      const key = replace === true ? undefined : call.enrolment.service.keyOfRefused(fingerprint);
       const wanted = { kind: 'invite' as const, member: invited, key, ...replacing(replace) };
       const replaced = holdersOf(call, invited, replace);
       // Without `at`, the new machine may have the old one's address, so no member is known to lose its hub.

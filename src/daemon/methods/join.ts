@@ -103,7 +103,7 @@ export const joinMethods = {
         ...list
       } = parseAppSigners(signers.join('\n'));
       if (problem !== undefined) return refuseField('signers', problem);
-      const { desk, server } = call.enrolment;
+      const { service, server } = call.enrolment;
       const checked = await checkGroups(call, named, accepting);
       if (!checked.ok) return checked;
       const { groups } = checked.value;
@@ -114,7 +114,7 @@ export const joinMethods = {
         ...(list.keys.length === 0 ? signerNotes(call) : olderListNotes(call.node, list)),
       ];
       await hubsNamedAddresses(call.node);
-      const created = desk.create({
+      const created = service.create({
         usesMax: uses,
         expiresSeconds: expires_secs,
         labelPrefix: label_prefix,
@@ -171,7 +171,7 @@ async function checkGroups(
   accepting: Accepting,
 ): Promise<Result<{ readonly groups: readonly string[]; readonly notes: readonly string[] }, Refusal>> {
   const current = versionOf(node);
-  // Outside a grove the desk has the refusal.
+  // Outside a grove the service has the refusal.
   if (named.length === 0 || !current.ok) return { ok: true, value: { groups: named, notes: [] } };
   const groups = new Names(current.value).spellGroups(named);
   const refusal = unacceptedGuards(accepting, [newcomerProblem(current.value, groups)]);
@@ -190,7 +190,7 @@ function roomNotes({ node, enrolment }: DeployCall, uses: number): readonly stri
   const current = versionOf(node);
   if (!current.ok) return [];
   const { members_left, bytes_max } = roomOf(current.value);
-  const promised = enrolment.desk
+  const promised = enrolment.service
     .list()
     .reduce((sum, token) => sum + (token.state === 'valid' ? token.uses - token.used : 0), 0);
   if (uses + promised <= members_left) return [];

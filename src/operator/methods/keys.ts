@@ -125,9 +125,9 @@ function revokeKey(call: MethodCall, fingerprint: string): Result<unknown, Refus
 // i[impl keys.legacy]
 function endLegacy(call: MethodCall, legacy: KeyLegacy): Result<KeyLegacy, Refusal> {
   const { node, enrolment, actor } = call;
-  for (const { id, hash } of enrolment.desk.ids()) {
+  for (const { id, hash } of enrolment.service.ids()) {
     if (!legacy.tokens.some((token) => token.id === id)) continue;
-    enrolment.desk.withdraw(hash);
+    enrolment.service.withdraw(hash);
     recordAudit(node, { method: '/grove/token/withdraw', summary: `enrolment token ${id}`, actor });
   }
   if (legacy.tokens.length > 0) enrolment.server.open();

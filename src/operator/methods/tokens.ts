@@ -15,14 +15,14 @@ export const tokenMethods = {
     role: 'read',
     paged: true,
     result: result<readonly ListedToken[]>(),
-    run: (call) => ({ ok: true, value: call.enrolment.desk.list() }),
+    run: (call) => ({ ok: true, value: call.enrolment.service.list() }),
   }),
   /** On the leader: the machines that asked to enrol in the last day, and are no members. */
   '/grove/token/refused': method({
     role: 'read',
     paged: true,
     result: result<readonly RefusedMachine[]>(),
-    run: (call) => ({ ok: true, value: call.enrolment.desk.refused() }),
+    run: (call) => ({ ok: true, value: call.enrolment.service.refused() }),
   }),
   // i[impl token.withdraw]
   /** Ends a token. Its machines stay members. */
@@ -31,18 +31,19 @@ export const tokenMethods = {
     params: () => z.strictObject({ token: z.string().max(16_384) }),
     result: result<{ readonly id: string }>(),
     run: (call, params) => {
-      const { desk, server } = call.enrolment;
+      const { service, server } = call.enrolment;
       const whole = decodeEnrolmentToken(params.token);
       const begun = whole.ok
         ? enrolmentTokenId(hashOfSecret(whole.value.secret))
         : params.token.trim().toLowerCase();
-      const [found, ...others] = begun.length < 4 ? [] : desk.ids().filter(({ id }) => id.startsWith(begun));
+      const [found, ...others] =
+        begun.length < 4 ? [] : service.ids().filter(({ id }) => id.startsWith(begun));
       if (found === undefined || others.length > 0) {
         const why =
           found === undefined ? 'no enrolment token has this id' : 'several tokens have ids that begin so';
         return refuse('not_found', `${why}: see \`token list\``);
       }
-      desk.withdraw(found.hash);
+      service.withdraw(found.hash);
       server.open();
       const summary = `enrolment token ${found.id}`;
       recordAudit(call.node, { method: '/grove/token/withdraw', summary, actor: call.actor });

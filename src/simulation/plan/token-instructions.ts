@@ -3,7 +3,7 @@ import { decodeEnrolmentToken, formatTimestamp, hashOfSecret } from '../../proto
 import { endOf, noteAdmission, tokensOf } from '../checks/ended-tokens-stay-ended.ts';
 import { worldBeganAt } from '../world/node-clock.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
-import { deskOf } from '../world/simulated-tokens.ts';
+import { enrolmentServiceOf } from '../world/simulated-tokens.ts';
 import type { World } from '../world/world.ts';
 import type { TokenInstruction } from './action.ts';
 
@@ -13,11 +13,11 @@ export function carryOutOnToken(world: World, instruction: TokenInstruction): vo
     return;
   }
   const token = tokensOf(world).get(instruction.token);
-  const desk = token === undefined ? null : deskOf(token.issuer, world.seed);
-  if (token === undefined || desk === null) return;
+  const service = token === undefined ? null : enrolmentServiceOf(token.issuer, world.seed);
+  if (token === undefined || service === null) return;
   const { issuer, secret } = token;
   if (instruction.do === 'withdraw-token') {
-    desk.withdraw(hashOfSecret(secret));
+    service.withdraw(hashOfSecret(secret));
     token.ended ??= { why: 'it was withdrawn', disk: issuer.store };
     return;
   }
@@ -27,7 +27,7 @@ export function carryOutOnToken(world: World, instruction: TokenInstruction): vo
   const { fingerprint, name: host } = machine;
   const isListed = issuer.context?.membership?.members.includes(fingerprint) === true;
   const end = endOf(world, token);
-  desk.enrol(secret, { fingerprint, key: machine.signer.publicKey, host, machineId: host }, (answer) => {
+  service.enrol(secret, { fingerprint, key: machine.signer.publicKey, host, machineId: host }, (answer) => {
     world.noted(machine, 'enrolled', answer.ok ? answer.value.label : answer.reason.message);
     if (!answer.ok) return;
     if (!isListed) noteAdmission(world, token, machine, end);
@@ -40,7 +40,7 @@ function create(
   { token: name, uses = 1, seconds = 300 }: Extract<TokenInstruction, { do: 'token' }>,
 ): void {
   const issuer = world.leader;
-  const created = deskOf(issuer, world.seed)?.create({
+  const created = enrolmentServiceOf(issuer, world.seed)?.create({
     usesMax: uses,
     expiresSeconds: seconds,
     labelPrefix: null,

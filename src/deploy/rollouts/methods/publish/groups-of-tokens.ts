@@ -7,6 +7,6 @@ import type { DeployCaller } from '../../../method.ts';
  * because a revocation withdraws the member's token.
  */
 export function groupsOfTokens({ enrolment }: DeployCaller): readonly string[] {
-  const tokens = enrolment?.desk.list() ?? [];
+  const tokens = enrolment?.service.list() ?? [];
   return tokens.flatMap(({ state, used, groups = [] }) => (state === 'valid' || used > 0 ? groups : []));
 }

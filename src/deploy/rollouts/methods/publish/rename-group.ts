@@ -59,7 +59,7 @@ export async function renameGroup(
   // A member that joins the group while this change waits must not be left behind.
   const options = { ...request, expect_seq: request.expect_seq ?? current.seq };
   const published = await publishSettings(call, current, { edit, secretValues, objections }, options);
-  if (published.ok && request.dry_run !== true) call.enrolment?.desk.renameGroup(from, to);
+  if (published.ok && request.dry_run !== true) call.enrolment?.service.renameGroup(from, to);
   return published;
 }
 
