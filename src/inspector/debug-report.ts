@@ -3,7 +3,7 @@ import type { Clock } from '../ports/index.ts';
 import type { Json } from '../protocol/types.ts';
 import { actorsBelow, type InspectedActor, recordOf, snapshotOf } from './feed/actors.ts';
 import { watchTimers } from './feed/armed-timers.ts';
-import type { FeedHub } from './feed/feed-hub.ts';
+import type { FeedBroadcaster } from './feed/feed-broadcaster.ts';
 import { FlightRecorder, type Inspectable } from './feed/flight-recorder.ts';
 import { contextOf } from './feed/records.ts';
 
@@ -12,15 +12,19 @@ const recordsMax = 1_000;
 
 /** Collects data for this long. Earlier events and timers of statecharts are included only when the inspector runs. */
 export async function reportMachines(
-  parts: { readonly supervisor: unknown; readonly hub: FeedHub | null; readonly clock: Clock },
+  parts: {
+    readonly supervisor: unknown;
+    readonly broadcaster: FeedBroadcaster | null;
+    readonly clock: Clock;
+  },
   seconds: number,
 ): Promise<{ readonly actors: Json; readonly records: Json }> {
-  const { supervisor, hub, clock } = parts;
+  const { supervisor, broadcaster, clock } = parts;
   const failures: unknown[] = [];
   const idle = (): void => {};
   const noteTimers = watchTimers(clock);
   const recorder =
-    hub?.recorder ??
+    broadcaster?.recorder ??
     new FlightRecorder(
       supervisor as Inspectable,
       clock,
@@ -28,8 +32,8 @@ export async function reportMachines(
       idle,
       (error) => failures.push(error),
     );
-  const endDetail = hub?.addReader(idle) ?? (() => recorder.close());
-  if (hub === null) recorder.detailed = true;
+  const endDetail = broadcaster?.addReader(idle) ?? (() => recorder.close());
+  if (broadcaster === null) recorder.detailed = true;
   await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), seconds * 1_000));
   const records: Json[] = [];
   for (

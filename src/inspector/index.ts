@@ -2,7 +2,7 @@
 export { reportMachines } from './debug-report.ts';
 export { checkDoor } from './door.ts';
 export { watchTimers } from './feed/armed-timers.ts';
-export type { FeedHub } from './feed/feed-hub.ts';
+export type { FeedBroadcaster } from './feed/feed-broadcaster.ts';
 export { OperatorFeeds } from './feed/operator-feeds.ts';
 export type { InspectedNode, InspectorLog } from './inspected-node.ts';
 export { InspectorError } from './inspector-error.ts';

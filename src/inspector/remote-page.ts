@@ -49,7 +49,7 @@ export async function serveRemotePage({ node, port, clock, log }: RemotePageOpti
     },
     bundle: () => node.bundle().catch(unreachable),
     remote: { describe: () => describe(node), openFeed: () => node.openFeed() },
-    hub: null,
+    broadcaster: null,
     metrics: null,
     traceFile: null,
   };

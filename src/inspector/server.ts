@@ -10,8 +10,8 @@ import { inspectorUrlFileName, packageVersion } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { collectBundle } from './collect-bundle.ts';
 import { type Door, type DoorOptions, openDoor, openMetricsDoor } from './door.ts';
-import type { FeedHub } from './feed/feed-hub.ts';
-import { createHub } from './feed/node-hub.ts';
+import type { FeedBroadcaster } from './feed/feed-broadcaster.ts';
+import { createBroadcaster } from './feed/node-broadcaster.ts';
 import type { InspectedNode, InspectorLog } from './inspected-node.ts';
 import { createMetrics } from './metrics.ts';
 import type { PublishTimes } from './publish-times.ts';
@@ -33,7 +33,7 @@ export interface Inspector {
   readonly url: string;
   /** The same with the token. */
   readonly signInUrl: string;
-  readonly hub: FeedHub;
+  readonly broadcaster: FeedBroadcaster;
   /** Ends every feed and connection. Idempotent. */
   close(): Promise<void>;
 }
@@ -45,11 +45,11 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const { fingerprint, version } = node;
   await loadMonitoring();
   const token = loadToken(dataDirectory);
-  const hub = createHub(options, options.readOnly ? 'read' : 'admin');
-  const metrics = createMetrics({ node, clock, feeds: hub, publishTimes: options.publishTimes });
+  const broadcaster = createBroadcaster(options, options.readOnly ? 'read' : 'admin');
+  const metrics = createMetrics({ node, clock, feeds: broadcaster, publishTimes: options.publishTimes });
   const stopWatching = (): void => {
     metrics.close();
-    hub.close();
+    broadcaster.close();
   };
   const identity = { mode: 'node' as const, version, hostname: node.hostname, fingerprint };
   const answer: InspectedNode['answer'] = (bytes, actor, role) => node.answer(bytes, actor, role);
@@ -61,7 +61,7 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
       answer,
       methods: node.methods,
       bundle,
-      hub,
+      broadcaster,
       metrics,
       traceFile: null,
     });
@@ -82,7 +82,7 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   return {
     url: door.url,
     signInUrl,
-    hub,
+    broadcaster,
     close: () => {
       closed ??= close();
       return closed;
@@ -127,7 +127,7 @@ export async function serveTrace(
   const version = packageVersion();
   const token = randomBytes(32).toString('base64url');
   const identity = { mode: 'trace' as const, version, hostname: ownHostname(), fingerprint: '' };
-  const subject = { identity, answer: null, bundle: null, hub: null, metrics: null, traceFile };
+  const subject = { identity, answer: null, bundle: null, broadcaster: null, metrics: null, traceFile };
   const { url, close } = await serve({ ...options, readOnly: true }, token, subject);
   return { signInUrl: `${url}?token=${token}`, close };
 }

@@ -2,23 +2,23 @@
 import type { LineStream } from '../operator/index.ts';
 import type { Refusal, Result } from '../protocol/types.ts';
 import type { About } from './contract.ts';
-import type { FeedHub } from './feed/feed-hub.ts';
+import type { FeedBroadcaster } from './feed/feed-broadcaster.ts';
 import type { InspectedNode } from './inspected-node.ts';
 import type { Metrics } from './metrics.ts';
 
 export interface Subject {
   readonly identity: Pick<About, 'mode' | 'version' | 'hostname' | 'fingerprint'>;
-  /** Null for a trace, because no node runs; so are `bundle`, `hub` and `metrics`. */
+  /** Null for a trace, because no node runs; so are `bundle`, `broadcaster` and `metrics`. */
   readonly answer: InspectedNode['answer'] | null;
   /** Only for a node in this process. */
   readonly methods?: InspectedNode['methods'];
   /** The archive for a bug report. */
   readonly bundle: (() => Promise<Uint8Array>) | null;
-  readonly hub: FeedHub | null;
+  readonly broadcaster: FeedBroadcaster | null;
   readonly metrics: Metrics | null;
   /** Null for a running node. */
   readonly traceFile: string | null;
-  /** Only for a node in another process. `hub` and `metrics` are then null, and the functions can throw `NodeUnreachable`. */
+  /** Only for a node in another process. `broadcaster` and `metrics` are then null, and the functions can throw `NodeUnreachable`. */
   readonly remote?: RemoteNode;
 }
 

@@ -3,7 +3,7 @@
  */
 import { release } from 'node:os';
 import type { DeploySystem } from '../../deploy/system.ts';
-import type { FeedHub } from '../../inspector/index.ts';
+import type { FeedBroadcaster } from '../../inspector/index.ts';
 import { type DebugReport, packageVersion } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
 import type { Endpoint } from '../../transport/index.ts';
@@ -14,15 +14,15 @@ interface DebugParts {
   readonly endpoint: Endpoint;
   readonly configuration: { readonly [setting: string]: Json };
   /** The feed of the inspector if it runs, because it contains earlier events. */
-  readonly hub: () => FeedHub | null;
+  readonly broadcaster: () => FeedBroadcaster | null;
 }
 
 export async function debugState(
-  { system, endpoint, configuration, hub }: DebugParts,
+  { system, endpoint, configuration, broadcaster }: DebugParts,
   seconds: number,
 ): Promise<DebugReport> {
   const { reportMachines } = await import('../../inspector/index.ts');
-  const parts = { supervisor: system.supervisor, hub: hub(), clock: systemClock };
+  const parts = { supervisor: system.supervisor, broadcaster: broadcaster(), clock: systemClock };
   const machines = await reportMachines(parts, seconds);
   const { rss, heapUsed, external } = process.memoryUsage();
   const { connectionsByAlpn, connectionsByCarrier, refused, ...stats } = endpoint.stats();

@@ -3,7 +3,7 @@ import { whenStoreFails } from '../../../actors/index.ts';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import { ownHostname } from '../../files/index.ts';
-import type { FeedHub } from '../../inspector/index.ts';
+import type { FeedBroadcaster } from '../../inspector/index.ts';
 import {
   type AuthorisedKeys,
   type MethodOutcome,
@@ -49,7 +49,7 @@ interface OperatorParts {
   readonly log: NodeLog;
   uptimeSeconds(): number;
   /** Null without the inspector, and until it is served. */
-  hub(): FeedHub | null;
+  broadcaster(): FeedBroadcaster | null;
 }
 
 export interface Operators {
@@ -59,13 +59,13 @@ export interface Operators {
 
 export function openOperators(options: OperatorOptions, parts: OperatorParts, opened: OpenParts): Operators {
   const { dataDir } = options;
-  const { store, network, running, served, definitions, log, uptimeSeconds, hub } = parts;
+  const { store, network, running, served, definitions, log, uptimeSeconds, broadcaster } = parts;
   const { endpoint, signer } = network;
   const { system, transport, apps } = running;
   const keys = opened.add(openKeys(dataDir, store, log));
   const feeds = offerFeeds(
     () => ({ dataDir, log, endpoint, system, served, operators: server, uptimeSeconds }),
-    hub,
+    broadcaster,
   );
   const server: OperatorServer = serveOperators({
     openFeed: feeds.open,
@@ -83,7 +83,7 @@ export function openOperators(options: OperatorOptions, parts: OperatorParts, op
     now: () => systemClock.now(),
     elapsedMs: uptimeMs,
     debug: (seconds) =>
-      debugState({ system, endpoint, configuration: describeSettings(options), hub }, seconds),
+      debugState({ system, endpoint, configuration: describeSettings(options), broadcaster }, seconds),
     reload: () =>
       options.reload?.({
         applyDefinitions: (directory) => {

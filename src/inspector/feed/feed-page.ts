@@ -21,7 +21,7 @@ import {
 } from '../contract.ts';
 import { eventsPerFrameMax, waitingBytesMax } from '../limits.ts';
 import { PageQueries } from '../queries/page-queries.ts';
-import type { FeedHub, FeedReader } from './feed-hub.ts';
+import type { FeedBroadcaster, FeedReader } from './feed-broadcaster.ts';
 
 /** A browser's WebSocket, or a stream of the operator interface. */
 export interface FeedSocket {
@@ -32,7 +32,7 @@ export interface FeedSocket {
 
 export class FeedPage implements FeedReader {
   readonly #socket: FeedSocket;
-  readonly #hub: FeedHub;
+  readonly #broadcaster: FeedBroadcaster;
   readonly #queries: PageQueries;
   #events: { pull(): void; close(): void } | null = null;
   #eventsWaiting: (EventRecord | EventGap)[] = [];
@@ -49,18 +49,23 @@ export class FeedPage implements FeedReader {
   #marks: ReachedMark[] | null = null;
 
   /** `isOver`: whether the page's session has ended. */
-  constructor(socket: FeedSocket, hub: FeedHub, isOver: () => boolean, rounds = hub.rounds) {
+  constructor(
+    socket: FeedSocket,
+    broadcaster: FeedBroadcaster,
+    isOver: () => boolean,
+    rounds = broadcaster.rounds,
+  ) {
     this.#socket = socket;
-    this.#hub = hub;
+    this.#broadcaster = broadcaster;
     this.#queries = new PageQueries(rounds, {
       // Answers hold values of params, so they stop with the session and not only at the next heartbeat.
       send: (frame) =>
         isOver() ? socket.close(feedCloseCodes.sessionOver, 'the session is over') : this.#send(frame),
       isFull: () => socket.bufferedAmount > waitingBytesMax,
-      now: () => hub.now(),
+      now: () => broadcaster.now(),
       fail: () => this.fail(),
     });
-    this.#send({ type: 'hello', contract: contractVersion, now: hub.now() });
+    this.#send({ type: 'hello', contract: contractVersion, now: broadcaster.now() });
   }
 
   get readsMachines(): boolean {
@@ -82,7 +87,7 @@ export class FeedPage implements FeedReader {
       this.#subscribeEvents(request.since ?? null, request.newest === true);
     else if (request.channel === 'machines') this.#subscribeMachines();
     else this.#subscribeConvergence();
-    this.#hub.schedule();
+    this.#broadcaster.schedule();
   }
 
   /** Closes the feed after an internal error. */
@@ -118,7 +123,7 @@ export class FeedPage implements FeedReader {
   }
 
   #isUpToDate(): boolean {
-    return this.#cursor === null || this.#cursor >= this.#hub.recorder.next;
+    return this.#cursor === null || this.#cursor >= this.#broadcaster.recorder.next;
   }
 
   #watch(actors: readonly string[]): void {
@@ -129,19 +134,23 @@ export class FeedPage implements FeedReader {
   #subscribeEvents(since: string | null, newest: boolean): void {
     this.#unsubscribe('events');
     this.#stored = newest ? { routine: [], others: [] } : null;
-    const subscription = this.#hub.subscribeEvents(since, (delivery) => this.#takeEvent(delivery));
+    const subscription = this.#broadcaster.subscribeEvents(since, (delivery) => this.#takeEvent(delivery));
     this.#events = subscription;
   }
 
   #subscribeMachines(): void {
     this.#cursor ??= 0;
     this.#startOver(0);
-    this.#hub.readersChanged();
+    this.#broadcaster.readersChanged();
   }
 
   #subscribeConvergence(): void {
     this.#marks = [];
-    this.#send({ type: 'convergence', now: this.#hub.now(), publishes: this.#hub.convergence.publishes() });
+    this.#send({
+      type: 'convergence',
+      now: this.#broadcaster.now(),
+      publishes: this.#broadcaster.convergence.publishes(),
+    });
   }
 
   #unsubscribe(channel: 'events' | 'machines' | 'convergence'): void {
@@ -155,7 +164,7 @@ export class FeedPage implements FeedReader {
     if (channel === 'machines') {
       this.#cursor = null;
       this.#watch([]);
-      this.#hub.readersChanged();
+      this.#broadcaster.readersChanged();
     }
   }
 
@@ -163,7 +172,7 @@ export class FeedPage implements FeedReader {
     if (this.#stored !== null) {
       const { routine, others } = this.#stored;
       if (delivery.kind !== 'caught-up') {
-        const record = this.#hub.eventRecord(delivery);
+        const record = this.#broadcaster.eventRecord(delivery);
         const kept = routineEventTypes.has(record.type) ? routine : others;
         if ('id' in record && kept.push(record) > newestEventsMax) kept.shift();
         return true;
@@ -172,14 +181,14 @@ export class FeedPage implements FeedReader {
       this.#stored = null;
     }
     if (delivery.kind === 'caught-up') this.#caughtUp = true;
-    else this.#eventsWaiting.push(this.#hub.eventRecord(delivery));
+    else this.#eventsWaiting.push(this.#broadcaster.eventRecord(delivery));
     this.#eventsFull = this.#eventsWaiting.length >= eventsPerFrameMax;
-    this.#hub.schedule();
+    this.#broadcaster.schedule();
     return !this.#eventsFull;
   }
 
   #flushEvents(): void {
-    const now = this.#hub.now();
+    const now = this.#broadcaster.now();
     if (this.#eventsWaiting.length > 0) {
       this.#send({ type: 'events', now, events: this.#eventsWaiting });
       this.#eventsWaiting = [];
@@ -193,19 +202,22 @@ export class FeedPage implements FeedReader {
 
   #flushRecords(): void {
     if (this.#cursor === null) return;
-    const { oldest, next } = this.#hub.recorder;
+    const { oldest, next } = this.#broadcaster.recorder;
     if (this.#cursor < oldest) this.#startOver(next - this.#cursor);
     while (this.#cursor < next && this.#socket.bufferedAmount <= waitingBytesMax) {
       const end = Math.min(next, this.#cursor + feedFrameRecordsMax);
-      this.#socket.send(this.#hub.recordsFrame(this.#cursor, end), { binary: false, compress: false });
+      this.#socket.send(this.#broadcaster.recordsFrame(this.#cursor, end), {
+        binary: false,
+        compress: false,
+      });
       this.#cursor = end;
     }
   }
 
   /** Sends the current state first, then new records. */
   #startOver(lost: number): void {
-    const now = this.#hub.now();
-    const { recorder } = this.#hub;
+    const now = this.#broadcaster.now();
+    const { recorder } = this.#broadcaster;
     const { next } = recorder;
     this.#cursor = next;
     // A page that subscribes again and again without reading must not make the node buffer the past each time.
@@ -215,8 +227,8 @@ export class FeedPage implements FeedReader {
       type: 'actors',
       now,
       next,
-      actors: this.#hub.actors(),
-      ...(lost === 0 && { past: isFull ? gap : this.#hub.past() }),
+      actors: this.#broadcaster.actors(),
+      ...(lost === 0 && { past: isFull ? gap : this.#broadcaster.past() }),
     });
     if (lost > 0) this.#send({ type: 'records', now, first: next, lost, records: [] });
     this.#changed = new Set(this.#watched);
@@ -224,15 +236,15 @@ export class FeedPage implements FeedReader {
 
   #flushContexts(): void {
     if (this.#changed.size === 0) return;
-    const actors: readonly ActorContext[] = this.#hub.contexts(this.#changed);
+    const actors: readonly ActorContext[] = this.#broadcaster.contexts(this.#changed);
     this.#changed.clear();
-    if (actors.length > 0) this.#send({ type: 'contexts', now: this.#hub.now(), actors });
+    if (actors.length > 0) this.#send({ type: 'contexts', now: this.#broadcaster.now(), actors });
   }
 
   #flushMarks(): void {
     if (this.#marks === null || this.#marks.length === 0) return;
     if (this.#marks.length > marksMax) this.#subscribeConvergence();
-    else this.#send({ type: 'reached', now: this.#hub.now(), marks: this.#marks });
+    else this.#send({ type: 'reached', now: this.#broadcaster.now(), marks: this.#marks });
     this.#marks = [];
   }
 

@@ -7,7 +7,7 @@ import type { Access, Session } from '../access.ts';
 import { feedCloseCodes } from '../contract.ts';
 import { compressedBytesMin, feedRequestBytesMax, feedsMax, heartbeatMs, toolsMax } from '../limits.ts';
 import type { RemoteNode } from '../subject.ts';
-import type { FeedHub } from './feed-hub.ts';
+import type { FeedBroadcaster } from './feed-broadcaster.ts';
 import { FeedPage } from './feed-page.ts';
 import { readRequests } from './feed-request.ts';
 import { relayFeed } from './relay-feed.ts';
@@ -15,7 +15,7 @@ import { attachTool } from './stately.ts';
 
 interface FeedParts {
   /** Null where no node runs in this process. Feeds then come from `remote`, or there are none. */
-  readonly hub: FeedHub | null;
+  readonly broadcaster: FeedBroadcaster | null;
   readonly remote?: RemoteNode | undefined;
   readonly clock: Clock;
   readonly access: Access;
@@ -106,19 +106,19 @@ export function serveFeeds(parts: FeedParts): Feeds {
 // w[impl access.websocket]
 function judgeUpgrade(
   request: IncomingMessage,
-  { access, hub, remote, clock }: FeedParts,
+  { access, broadcaster, remote, clock }: FeedParts,
 ): { readonly status: number } | Admitted {
   const refusal = access.judge(request);
   if (refusal !== null) return refusal;
   const [path] = (request.url ?? '').split('?', 1);
   const session = access.sessionOfTool(request);
   if (session === null) return { status: 401 };
-  if (path === '/inspect' && hub !== null)
-    return { session, kind: 'tool', attach: (socket) => attachTool(socket, hub) };
+  if (path === '/inspect' && broadcaster !== null)
+    return { session, kind: 'tool', attach: (socket) => attachTool(socket, broadcaster) };
   if (path !== '/api/feed') return { status: 404 };
   const isOver = () => access.isOver(session);
-  if (hub !== null)
-    return { session, kind: 'page', attach: (socket) => attachPage(socket, hub, clock, isOver) };
+  if (broadcaster !== null)
+    return { session, kind: 'page', attach: (socket) => attachPage(socket, broadcaster, clock, isOver) };
   if (remote === undefined) return { status: 404 };
   return { session, kind: 'page', attach: (socket) => relayFeed(socket, remote, clock, isOver) };
 }
@@ -134,12 +134,17 @@ function refuseUpgrade(socket: Duplex, status: number): void {
   socket.end(`HTTP/1.1 ${status} ${reasons[status] ?? ''}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
 }
 
-function attachPage(socket: WebSocket, hub: FeedHub, clock: Clock, isOver: () => boolean): () => void {
-  const page = new FeedPage(socket, hub, isOver);
-  hub.add(page);
+function attachPage(
+  socket: WebSocket,
+  broadcaster: FeedBroadcaster,
+  clock: Clock,
+  isOver: () => boolean,
+): () => void {
+  const page = new FeedPage(socket, broadcaster, isOver);
+  broadcaster.add(page);
   const read = readRequests(socket, clock, (request) => page.handle(request));
   socket.on('message', (data, isBinary) => {
-    if (!hub.guarded(() => read(isBinary ? null : (data as Buffer)))) page.fail();
+    if (!broadcaster.guarded(() => read(isBinary ? null : (data as Buffer)))) page.fail();
   });
-  return () => hub.remove(page);
+  return () => broadcaster.remove(page);
 }

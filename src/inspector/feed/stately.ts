@@ -13,7 +13,7 @@ import {
   type ShownSnapshot,
   snapshotOf,
 } from './actors.ts';
-import type { FeedHub } from './feed-hub.ts';
+import type { FeedBroadcaster } from './feed-broadcaster.ts';
 import { showContext, showEvent } from './records.ts';
 
 /** The version of `@statelyai/inspect` whose messages are written. */
@@ -26,17 +26,17 @@ interface Waiting {
 
 // w[impl feed.tools]
 /** Sends every actor that runs, and then what happens, until the returned function is called. */
-export function attachTool(socket: WebSocket, hub: FeedHub): () => void {
+export function attachTool(socket: WebSocket, broadcaster: FeedBroadcaster): () => void {
   let waiting: Waiting[] = [];
   let count = 0;
   const send = (message: object): void => {
     count += 1;
     socket.send(JSON.stringify({ ...message, id: String(count), _version: formatVersion }));
   };
-  const subscription = hub.inspect((event) => {
-    if (waiting.length < recordsKept) waiting.push({ at: hub.now(), event });
+  const subscription = broadcaster.inspect((event) => {
+    if (waiting.length < recordsKept) waiting.push({ at: broadcaster.now(), event });
   });
-  const removeReader = hub.addReader(() => {
+  const removeReader = broadcaster.addReader(() => {
     const taken = waiting;
     waiting = [];
     if (socket.bufferedAmount > waitingBytesMax) return;
@@ -45,9 +45,9 @@ export function attachTool(socket: WebSocket, hub: FeedHub): () => void {
       if (message !== null) send({ ...message, rootId: event.rootId, createdAt: String(at) });
     }
   });
-  const now = String(hub.now());
-  for (const placed of actorsBelow(hub.root)) {
-    send({ ...actorMessage(placed), rootId: hub.root.sessionId, createdAt: now });
+  const now = String(broadcaster.now());
+  for (const placed of actorsBelow(broadcaster.root)) {
+    send({ ...actorMessage(placed), rootId: broadcaster.root.sessionId, createdAt: now });
   }
   return () => {
     subscription.unsubscribe();

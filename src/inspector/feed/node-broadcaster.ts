@@ -1,26 +1,26 @@
-/** Connects the hub of the feeds and the rounds of their queries to a running node. */
+/** Connects the broadcaster of the feeds and the rounds of their queries to a running node. */
 import type { Role } from '../../operator/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import type { InspectedNode, InspectorLog } from '../inspected-node.ts';
 import { Rounds } from '../queries/rounds.ts';
-import { FeedHub } from './feed-hub.ts';
+import { FeedBroadcaster } from './feed-broadcaster.ts';
 
-interface HubParts {
+interface BroadcasterParts {
   readonly node: InspectedNode;
   readonly clock: Clock;
   readonly log: InspectorLog;
 }
 
-/** The hub inspects the node's actors until it is closed. `role` is that of its own rounds. */
-export function createHub(parts: HubParts, role: Role): FeedHub {
+/** The broadcaster inspects the node's actors until it is closed. `role` is that of its own rounds. */
+export function createBroadcaster(parts: BroadcasterParts, role: Role): FeedBroadcaster {
   const { node, clock, log } = parts;
   const { supervisor, served, fingerprint } = node;
   const rounds = createRounds(parts, role);
-  return new FeedHub({ supervisor, served, fingerprint, clock, rounds, failed: logFailure(log) });
+  return new FeedBroadcaster({ supervisor, served, fingerprint, clock, rounds, failed: logFailure(log) });
 }
 
 /** Rounds whose answers are those that a key with this role gets. */
-export function createRounds({ node, clock, log }: HubParts, role: Role): Rounds {
+export function createRounds({ node, clock, log }: BroadcasterParts, role: Role): Rounds {
   return new Rounds({
     node: {
       served: node.served,

@@ -25,7 +25,7 @@ import { gossipOf } from './gossip.ts';
 import { isLoggedFailure } from './logged-failures.ts';
 import { contextOf } from './records.ts';
 
-interface FeedHubOptions {
+interface FeedBroadcasterOptions {
   readonly supervisor: unknown;
   readonly served: DeployNode;
   readonly fingerprint: string;
@@ -46,13 +46,13 @@ export interface FeedReader {
   close(): void;
 }
 
-export class FeedHub {
+export class FeedBroadcaster {
   readonly recorder: FlightRecorder;
   readonly convergence: Convergence;
   readonly rounds: Rounds;
   readonly #pages = new Set<FeedReader>();
   readonly #readers = new Set<() => void>();
-  readonly #options: FeedHubOptions;
+  readonly #options: FeedBroadcasterOptions;
   readonly root: InspectedActor;
   #timer: unknown = null;
   #frame: { readonly from: number; readonly to: number; readonly text: Buffer } | null = null;
@@ -60,7 +60,7 @@ export class FeedHub {
   readonly #began: { readonly at: number; readonly afterEvent: string };
   #failuresBefore: readonly EventRecord[] | null = null;
 
-  constructor(options: FeedHubOptions) {
+  constructor(options: FeedBroadcasterOptions) {
     this.#options = options;
     this.rounds = options.rounds;
     this.#began = { at: this.now(), afterEvent: options.served.system.events.newest };
