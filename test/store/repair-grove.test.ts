@@ -8,9 +8,9 @@ import { createNodeSigner, createVerifier } from '../../src/keys/index.ts';
 import { rejoinRouteNote } from '../../src/ports/index.ts';
 import { signPayload } from '../../src/protocol/index.ts';
 import type { Param } from '../../src/protocol/types.ts';
+import { DiskReserve } from '../../src/store/healing/disk-reserve.ts';
 import { openOrHeal } from '../../src/store/healing/open-or-heal.ts';
 import { recoveryStateOf } from '../../src/store/healing/recovery-state.ts';
-import { Reserve } from '../../src/store/healing/reserve.ts';
 import { checkedHistoryBytesMax } from '../../src/store/limits.ts';
 import { createEphemeralIdentity } from '../../src/transport/identity.ts';
 import { groveId, payloadCommit, payloadOf, text } from './payload-fixture.ts';
@@ -77,7 +77,7 @@ describe('a stored grove that the disk damaged', () => {
         extension: deployStoreExtension,
         directory: directory.path,
         recoveryFile,
-        reserve: new Reserve(directory.path),
+        diskReserve: new DiskReserve(directory.path),
         lock: null,
         damage: null,
         healsUnreadable,

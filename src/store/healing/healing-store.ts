@@ -27,13 +27,13 @@ import {
 } from '../store-error.ts';
 import { needsOf } from '../write-needs.ts';
 import { deleteDamagedCopies } from './damaged-files.ts';
+import { DiskReserve, withRewoundLog } from './disk-reserve.ts';
 import { accessError, isDenied, readError } from './file-access.ts';
 import { hasOpenLoss, recoveries } from './heal.ts';
 import { causeOf, type Opened, type Opening, openOrHeal } from './open-or-heal.ts';
 import { type HostState, type RecoveryFile, recoveryFileNames } from './recovery-file.ts';
 import { RecoveryFileKeeper } from './recovery-file-keeper.ts';
 import { isHealable } from './recovery-state.ts';
-import { Reserve, withRewoundLog } from './reserve.ts';
 
 interface HealingStoreOptions<Tables extends object>
   extends Pick<Opening, 'directory' | 'log' | 'verify' | 'isUsed'> {
@@ -62,7 +62,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   /** Always the database that is open now. It is closed through `HealingStore.close`. */
   readonly store: NodeStore & Tables;
   readonly #options: HealingStoreOptions<Tables>;
-  readonly #reserve: Reserve;
+  readonly #diskReserve: DiskReserve;
   readonly #keeper: RecoveryFileKeeper;
   readonly #watchers = new Set<(news: StoreNews) => void>();
   #opened: Opened;
@@ -92,14 +92,14 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
   constructor(options: HealingStoreOptions<Tables>) {
     const { directory, clock, warn, recoveryFile: found, hasToken = false } = options;
     this.#options = options;
-    this.#reserve = new Reserve(directory);
+    this.#diskReserve = new DiskReserve(directory);
     this.#keeper = new RecoveryFileKeeper(
       {
         ...{ directory, clock, warn, hasToken },
         store: () => (this.#isOnDisk() ? this.#opened.store : null),
         failed: (error) => this.#noteFailure(error),
         written: () => {
-          this.#fillReserve('write');
+          this.#fillDiskReserve('write');
           this.#tellChange();
         },
       },
@@ -112,7 +112,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
       const isRevoking = this.#revokes(version);
       if (version.role !== 'leader') this.#makeRoomFor(version);
       commit(version);
-      this.#reserve.capacityBytes = version.payload?.capacity?.bytes;
+      this.#diskReserve.capacityBytes = version.payload?.capacity?.bytes;
       if (isRevoking) this.#checkpoint();
       this.#keeper.noteVersion(version);
     };
@@ -204,14 +204,16 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     const opened = openOrHeal({
       ...this.#options,
       recoveryFile,
-      reserve: this.#reserve,
+      diskReserve: this.#diskReserve,
       lock,
       damage: this.#isRowDamaged ? this.#damage : null,
       healsUnreadable: this.#damage === null && this.#hasFailedForLong(),
       at,
     });
     const { store, healed, unwritable } = opened;
-    this.#reserve.capacityBytes = this.#guarded(() => withRereads(store.inForce))?.payload.capacity?.bytes;
+    this.#diskReserve.capacityBytes = this.#guarded(() =>
+      withRereads(store.inForce),
+    )?.payload.capacity?.bytes;
     if (healed !== null) warn('the database was made anew from its record', { detail: healed });
     if (unwritable === null)
       this.#guarded(() => {
@@ -252,7 +254,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     const attempt = () => withRewoundLog(this.#opened.store.space, () => withRereads(() => method(...given)));
     try {
       if (isDroppable) this.#refuseWhenScarce();
-      const result = isDroppable ? attempt() : this.#reserve.withRoom(attempt);
+      const result = isDroppable ? attempt() : this.#diskReserve.withRoom(attempt);
       if (needs.includes('checkpoint')) this.#checkpoint();
       return result;
     } catch (error) {
@@ -263,8 +265,8 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
 
   #refuseWhenScarce(): void {
     const { directory } = this.#options;
-    if (!this.#isDiskFull || !this.#keepsReserve()) return;
-    if (wrapErrors(directory, () => this.#reserve.isScarce(this.#opened.store.space)))
+    if (!this.#isDiskFull || !this.#keepsDiskReserve()) return;
+    if (wrapErrors(directory, () => this.#diskReserve.isScarce(this.#opened.store.space)))
       throw new StoreError(
         'disk_full',
         `the last room in ${directory} is kept for versions and apps: free some space on its disk`,
@@ -295,21 +297,22 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
 
   #releasePages(): void {
     const { space } = this.#opened.store;
-    this.#guarded(() => this.#reserve.hasRoom() || withRewoundLog(space, space.release));
+    this.#guarded(() => this.#diskReserve.hasRoom() || withRewoundLog(space, space.release));
   }
 
   #makeRoomFor(version: PayloadCommit): void {
     this.#makeRoom();
-    if (this.#keepsReserve())
-      this.#guarded(() => this.#reserve.makeRoomFor(this.#opened.store.space, version));
+    if (this.#keepsDiskReserve())
+      this.#guarded(() => this.#diskReserve.makeRoomFor(this.#opened.store.space, version));
   }
 
   #makeRoom(): void {
     if (this.#reopenError !== null) return;
-    if (this.#opened.unwritable !== null || this.#guarded(() => this.#reserve.hasRoom()) !== false) return;
+    if (this.#opened.unwritable !== null || this.#guarded(() => this.#diskReserve.hasRoom()) !== false)
+      return;
     this.#releasePages();
     this.#guarded(() => {
-      this.#reserve.giveUp();
+      this.#diskReserve.giveUp();
       if (!hasOpenLoss(this.#opened.store.note(healingNote))) deleteDamagedCopies(this.#options.directory);
     });
     this.#lookSoon();
@@ -354,11 +357,11 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     if (nowMs >= this.#checkDueMs && unwritable === null && !isExclusive) this.#check(nowMs);
     else if (this.#isCheckpointDue && !this.#isDiskFull && this.#damage === null) this.#checkpoint();
     const wasFull = this.#isDiskFull;
-    this.#isDiskFull = this.#guarded(() => this.#reserve.isDiskFull()) === true;
+    this.#isDiskFull = this.#guarded(() => this.#diskReserve.isDiskFull()) === true;
     if (this.#isDiskFull && this.#isOnDisk()) this.#releasePages();
     if (wasFull && !this.#isDiskFull) void this.#keeper.repair();
-    this.#lacksInodes = this.#guarded(() => this.#reserve.lacksInodes()) === true;
-    this.#fillReserve('look');
+    this.#lacksInodes = this.#guarded(() => this.#diskReserve.lacksInodes()) === true;
+    this.#fillDiskReserve('look');
     const isInTrouble =
       this.#damage !== null || unwritable !== null || isExclusive || this.condition().disk !== null;
     clock.clearTimeout(this.#timer);
@@ -372,7 +375,7 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     const { directory } = this.#options;
     const { store, unwritable, isExclusive = false } = this.#opened;
     if (this.#awaitsHealing()) return true;
-    if (!this.#reserve.hasRoom() || this.#lacksInodes) return false;
+    if (!this.#diskReserve.hasRoom() || this.#lacksInodes) return false;
     if (unwritable === null) return (isExclusive || this.#canRecoverLost) && !store.extension?.isBusy(store);
     if (accessError(directory) !== null) return false;
     return !isReadError(unwritable) || this.#hasFailedForLong() || readError(directory) === null;
@@ -412,14 +415,16 @@ export class HealingStore<Tables extends object = object> implements StoreCare {
     if (this.#keeper.failure === null) void this.#keeper.repair();
   }
 
-  #keepsReserve(): boolean {
+  #keepsDiskReserve(): boolean {
     return !this.#isClosed && this.#isOnDisk() && this.#keeper.newest?.node.is === 'member';
   }
 
-  #fillReserve(trigger: 'look' | 'write'): void {
-    if (!this.#keepsReserve()) return;
-    this.#guarded(() => this.#reserve.preallocate(this.#opened.store.space, trigger));
-    this.#filling = this.#filling.then(() => this.#reserve.fill()).catch((error) => this.#complain(error));
+  #fillDiskReserve(trigger: 'look' | 'write'): void {
+    if (!this.#keepsDiskReserve()) return;
+    this.#guarded(() => this.#diskReserve.preallocate(this.#opened.store.space, trigger));
+    this.#filling = this.#filling
+      .then(() => this.#diskReserve.fill())
+      .catch((error) => this.#complain(error));
   }
 
   /** Undefined when the disk fails. The node goes on, because its next write reports the failure to the leader. */

@@ -17,6 +17,7 @@ import { type DirectoryLock, lockDirectory } from '../lock.ts';
 import { type NodeStore, type OpenStoreOptions, openStore } from '../open-store.ts';
 import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from '../store-error.ts';
 import { deleteDamagedCopies, deleteUnusedDatabase, replaceDatabase } from './damaged-files.ts';
+import { type DiskReserve, withRewoundLog } from './disk-reserve.ts';
 import { accessError, readError } from './file-access.ts';
 import { hasOpenLoss, heal } from './heal.ts';
 import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
@@ -28,14 +29,13 @@ import {
   isHealable,
   recoveryStateOf,
 } from './recovery-state.ts';
-import { type Reserve, withRewoundLog } from './reserve.ts';
 import { incidentId, restoreLeader } from './restore-state.ts';
 import { settleLog } from './stale-log.ts';
 
 export interface Opening
   extends Pick<OpenStoreOptions, 'directory' | 'log' | 'warn' | 'clock' | 'verify' | 'isUsed' | 'extension'> {
   readonly recoveryFile: RecoveryFile | null;
-  readonly reserve: Reserve;
+  readonly diskReserve: DiskReserve;
   /** Held by a node that opens its database again while it runs. */
   readonly lock: DirectoryLock | null;
   /** Damage inside a row, which the running node has met and a check of the pages does not find. */
@@ -76,7 +76,7 @@ const leaderAdvice =
 
 /** Throws a `StoreError`, as `openStore` does. For a member it is neither `corrupt`, `disk_full` nor `io`. */
 export function openOrHeal(opening: Opening): Opened {
-  const { directory, recoveryFile, reserve } = opening;
+  const { directory, recoveryFile, diskReserve } = opening;
   // The next recovery file would lack that state, and a healing would lose it.
   if (opening.extension === undefined && recoveryFile !== null && hasExtensionState(recoveryFile.node))
     throw new StoreError(
@@ -88,12 +88,13 @@ export function openOrHeal(opening: Opening): Opened {
     : null;
   let { lock } = opening;
   try {
-    const held = lock ?? reserve.withRoom(() => lockDirectory(directory, opening.log));
+    const held = lock ?? diskReserve.withRoom(() => lockDirectory(directory, opening.log));
     lock = held;
     // A disk that has refused its reads for long delivers nothing to judge.
-    if (!opening.healsUnreadable) reserve.withRoom(() => settleLog(directory, recoveryFile, opening.warn));
+    if (!opening.healsUnreadable)
+      diskReserve.withRoom(() => settleLog(directory, recoveryFile, opening.warn));
     const onDisk = () => (member === null ? openAsItIs(opening, held) : openMember(member, held));
-    return { ...reserve.withRoom(onDisk), lock, unwritable: null };
+    return { ...diskReserve.withRoom(onDisk), lock, unwritable: null };
   } catch (error) {
     const isUnwritable = error instanceof StoreError && (error.code === 'disk_full' || error.code === 'io');
     // A copy in memory would forget the id with which the node enrols.
@@ -145,15 +146,15 @@ function repairLostWrites(
 }
 
 function openMember(opening: MemberOpening, lock: DirectoryLock): OpenedStore {
-  const { directory, reserve, recoveryState, healsUnreadable } = opening;
+  const { directory, diskReserve, recoveryState, healsUnreadable } = opening;
   const path = join(directory, databaseName);
   // Check access first: SQLite opens an unwritable file read-only, and fails only at the first write.
   const denied = accessError(directory);
   if (denied !== null) throw denied;
   const wasInterrupted = wrapErrors(path, () => logBytes(directory) !== null);
   const isExclusive = wrapErrors(path, () => {
-    if (!reserve.hasRoom()) reserve.giveUp();
-    return !reserve.takesSmallFiles();
+    if (!diskReserve.hasRoom()) diskReserve.giveUp();
+    return !diskReserve.takesSmallFiles();
   });
   const open = () => {
     wrapErrors(path, () => reuseLog(directory, isExclusive));

@@ -19,10 +19,10 @@ import type { StoreExtension } from '../extension.ts';
 import type { StoreLog } from '../log.ts';
 import type { NodeStore } from '../open-store.ts';
 import { StoreError, toStoreError, withRereads } from '../store-error.ts';
+import { withRewoundLog } from './disk-reserve.ts';
 import { flushLog, logBytes } from './log-file.ts';
 import { type HostState, type RecoveryFile, readRecoveryCopies, writeRecoveryFile } from './recovery-file.ts';
 import { hasLocalState, recoveryStateOf } from './recovery-state.ts';
-import { withRewoundLog } from './reserve.ts';
 
 interface KeeperParts {
   readonly directory: string;

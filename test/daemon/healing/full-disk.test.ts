@@ -17,7 +17,7 @@ async function siteOnSmallDisk() {
   return { ...grove, disk };
 }
 
-function removeReserve(dataDir: string): void {
+function removeDiskReserve(dataDir: string): void {
   for (const name of ['reserve', 'reserve.wal']) rmSync(join(dataDir, name));
 }
 
@@ -82,7 +82,7 @@ describe.runIf(canMount)('a member', () => {
     overwrite(join(dataDir, 'grove.db-wal'), Buffer.alloc(pageBytes));
     // The blocks of a whole log would be room enough to heal.
     truncateSync(join(dataDir, 'grove.db-wal'), 2 * pageBytes);
-    removeReserve(dataDir);
+    removeDiskReserve(dataDir);
     disk.fill();
     const inMemory = await start();
     expect(codesOf(inMemory)).toContain('disk-full');
@@ -126,7 +126,7 @@ describe.runIf(canMount)('a member', () => {
     async (code) => {
       const { leader, site, dataDir, disk, start, read, rowOf, expectBack } = await siteOnSmallDisk();
       await site.close();
-      removeReserve(dataDir);
+      removeDiskReserve(dataDir);
       const remount = (mode: string) =>
         expect(spawnSync('mount', ['-o', `remount,${mode}`, dataDir]).status).toBe(0);
       if (code === 'disk-full') disk.fill();
