@@ -22,7 +22,7 @@ export function noteLinks(context: SupervisorContext, event: LinksChanged): Supe
   const saving: SupervisorEffect[] =
     reporters === undefined || context.membership === null
       ? []
-      : [{ do: 'bookkeeper', event: { type: 'reporters.save', reporters } }];
+      : [{ do: 'storeWriter', event: { type: 'reporters.save', reporters } }];
   return {
     changes: isRunning ? { ...changes, join } : changes,
     effects: saving.concat(event.events.map((happened) => ({ do: 'emit', event: happened }))),
@@ -95,7 +95,7 @@ export function restApplier({ membership }: SupervisorContext): SupervisorStep {
   return sending(lost, { do: 'applier', event: { type: 'membership.changed', membership } });
 }
 
-/** Sends address-book rows to the bookkeeper, and keeps each member's latest row for a restarted dial loop. */
+/** Sends address-book rows to the store writer, and keeps each member's latest row for a restarted dial loop. */
 export function saveBook(
   { book, membership, formerMembers }: SupervisorContext,
   event: BookSave,
@@ -104,7 +104,7 @@ export function saveBook(
   const others = book.filter(({ fingerprint }) => !saved.has(fingerprint));
   return {
     changes: { book: boundedBook([...others, ...event.rows], membership, formerMembers) },
-    effects: [{ do: 'bookkeeper', event }],
+    effects: [{ do: 'storeWriter', event }],
   };
 }
 

@@ -302,7 +302,7 @@ describe('an actor that fails is replaced', () => {
   });
 
   // g[verify membership.supervision]
-  it('a failed bookkeeper is replaced and saves the next rows', async () => {
+  it('a failed store writer is replaced and saves the next rows', async () => {
     const nodes = await grove.formed(2, (number) =>
       number === 2 ? { wrapStore: mistaken('savePeers') } : {},
     );

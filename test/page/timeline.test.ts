@@ -152,7 +152,7 @@ describe('the rows of the sequence', () => {
     ['relay.due', 'reports', 'reports', 'timer'],
     ['payload.rejected', 'applier', 'supervisor', 'failure'],
     ['xstate.error.actor.dialLoop', 'dialLoop', 'supervisor', 'failure'],
-    ['store.failed', 'bookkeeper', 'supervisor', 'failure'],
+    ['store.failed', 'storeWriter', 'supervisor', 'failure'],
     ['disk.looked', 'diskWatch', 'diskWatch', 'routine'],
     ['payload.of-a-later-release', 'applier', 'supervisor', 'version'],
     ['failover.of-a-later-release', 'supervisor', 'links', 'link'],

@@ -75,7 +75,7 @@ describe('stopping', () => {
     const stoppingAlone = walk(pair, following, { type: 'shutdown' });
     const save = { type: 'book.save' as const, rows: [] };
     const { rows, snapshot } = step(pair, stoppingAlone, save);
-    expect(rows).toEqual([{ to: 'bookkeeper', event: save }]);
+    expect(rows).toEqual([{ to: 'storeWriter', event: save }]);
     expect(walk(pair, snapshot, { type: 'shutdown' }, { type: 'book.flushed' }).status).toBe('done');
   });
 });
@@ -86,7 +86,7 @@ describe('a child that fails', () => {
   // g[verify membership.supervision]
   it.each([
     ['endpoint', [trust(members)]],
-    ['bookkeeper', []],
+    ['storeWriter', []],
     [
       'tree',
       [
@@ -124,7 +124,7 @@ describe('a child that fails', () => {
     expect([value, rows]).toEqual([
       linked.value,
       [
-        { to: 'bookkeeper', event: { type: 'store.compare', hash: current.version.hash } },
+        { to: 'storeWriter', event: { type: 'store.compare', hash: current.version.hash } },
         forgiven,
         { stop: 'applier' },
         { spawn: 'applier', input: expect.anything() },

@@ -250,7 +250,7 @@ describe('what is passed between actors', () => {
       { type: 'peer.hints', fingerprint: second, entries: [] },
       [{ to: 'dialLoop', event: { type: 'hints', from: second, entries: [] } }],
     ],
-    ['rows to save', save, [{ to: 'bookkeeper', event: save }]],
+    ['rows to save', save, [{ to: 'storeWriter', event: save }]],
     [
       'a clock that was set',
       { type: 'world.changed', what: 'clock', ownAddresses },

@@ -14,7 +14,7 @@ import type { SupervisorMachine, SupervisorMemory } from './supervisor-memory.ts
 /** Replaces real child actors, which the model does not run. */
 const silent = fromCallback(() => undefined);
 const machines = ['applier', 'tree', 'dialLoop', 'join', 'publisher', 'peer'];
-const others = ['reports', 'replaced', 'enrolments', 'endpoint', 'bookkeeper', 'departGrove'];
+const others = ['reports', 'replaced', 'enrolments', 'endpoint', 'storeWriter', 'departGrove'];
 const actors = Object.fromEntries([...machines, ...others].map((name) => [name, silent])) as never;
 /** The daemon's actor has no row, and its oracle counts its starts. */
 const spawnChild = enqueueActions(({ enqueue }, params: { readonly name: string }) =>
