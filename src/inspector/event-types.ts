@@ -4,7 +4,7 @@ import type { ReportsHeard, ToTree } from '../../machines/gossip-events.ts';
 import type * as ofNode from '../../machines/index.ts';
 import type { PeerToWire } from '../../machines/peer/peer-events.ts';
 import type { ToReplaced } from '../../machines/replaced-events.ts';
-import type { actuatorMachine } from '../deploy/apps/machine/actuator-machine.ts';
+import type { appsMachine } from '../deploy/apps/machine/apps-machine.ts';
 import type { healthMachine } from '../deploy/apps/machine/health-machine.ts';
 import type { phaseMachine } from '../deploy/apps/machine/phase-machine.ts';
 import type { workerMachine } from '../deploy/apps/machine/worker-machine.ts';
@@ -15,7 +15,7 @@ import type { RelayEvent } from '../protocol/index.ts';
 
 type Machine =
   | (typeof ofNode)[keyof typeof ofNode & `${string}Machine`]
-  | (typeof actuatorMachine | typeof healthMachine | typeof phaseMachine | typeof workerMachine)
+  | (typeof appsMachine | typeof healthMachine | typeof phaseMachine | typeof workerMachine)
   | (typeof fetchMachine | typeof filesMachine);
 type EventOf<Logic> = Logic extends Machine ? EventFromLogic<Logic> : never;
 type Other = ToTree | RelayEvent | ReportsHeard | PeerToWire | ToReplaced | ToTrial | ReportsChanged;

@@ -449,10 +449,10 @@ describe('a node whose actors fail time and again', () => {
     for (let count = 0; count < 5; count += 1) failActor(node, 'tree');
     const { supervisor } = node.system;
     mistakes = 1;
-    supervisor.system.get('paramActuator').send(Object.defineProperty({}, 'type', { get: mistake }));
+    supervisor.system.get('apps').send(Object.defineProperty({}, 'type', { get: mistake }));
     const logged = () => [node.state, node.failedActors.slice(5)];
     const line = {
-      actor: 'paramActuator',
+      actor: 'apps',
       error: 'Error',
       stack: expect.arrayContaining([expect.any(String)]),
     };

@@ -39,7 +39,7 @@ it('keeps only the type of a string that a holder of secrets has thrown', () => 
   expect(actorFailure('app.web', secret, true)).toEqual({ actor: 'app.web', error: 'string', stack: [] });
 });
 
-it.each(['publisher', 'paramActuator', 'diagnoses', 'probes'])('knows that %s holds secrets', (name) => {
+it.each(['publisher', 'apps', 'diagnoses', 'probes'])('knows that %s holds secrets', (name) => {
   expect(holdsSecrets(following.context, name)).toBe(true);
 });
 

@@ -127,7 +127,7 @@ it('keeps its lock and its status while the database does not open, and closes',
 });
 
 // i[verify library.watch] g[verify membership.begin-again]
-it.each(['links', 'paramActuator'])(
+it.each(['links', 'apps'])(
   'closes the links of a member whose %s has failed, and catches up',
   async (name) => {
     warningsOfProcess();

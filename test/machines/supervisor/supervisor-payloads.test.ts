@@ -26,7 +26,7 @@ describe('a payload', () => {
         },
       },
       stored(next),
-      { to: 'paramActuator', event: { type: 'params.changed', seq: 43 } },
+      { to: 'apps', event: { type: 'params.changed', seq: 43 } },
     ];
     expect(applies(true)).toEqual([received, ...others]);
     expect(applies(false)).toEqual(others);
@@ -87,7 +87,7 @@ describe('a payload', () => {
           },
         },
       },
-      { to: 'paramActuator', event: { type: 'params.changed', seq: 43 } },
+      { to: 'apps', event: { type: 'params.changed', seq: 43 } },
     ]);
   });
 

@@ -38,9 +38,9 @@ it.each([
   ['wait while the node lacks the version that it had confirmed', { rejoinRoute }, false],
 ])('the apps %s', (_when, opened, doRun) => {
   const { rows, snapshot } = step(pair, healing, { ...reopened, ...opened });
-  expect(rows.some((row) => 'spawn' in row && row.spawn === 'paramActuator')).toBe(doRun);
+  expect(rows.some((row) => 'spawn' in row && row.spawn === 'apps')).toBe(doRun);
   const asked = step(pair, snapshot, appRequest('r'));
-  expect(asked.rows.some((row) => 'to' in row && row.to === 'paramActuator')).toBe(doRun);
+  expect(asked.rows.some((row) => 'to' in row && row.to === 'apps')).toBe(doRun);
 });
 
 // g[verify healing.one-way]

@@ -95,7 +95,7 @@ export function idleChildren() {
 export function appRequest(requestId: string): ChildRequest {
   const event = { type: 'app.request', requestId, app: 'web', what: 'set' };
   const words = { waits: 'the apps wait', lost: 'the apps failed inside the node' };
-  return { type: 'child.request', requestId, child: 'paramActuator', event, words };
+  return { type: 'child.request', requestId, child: 'apps', event, words };
 }
 
 /** The snapshot of the links actor. The rest of a pair's snapshot is that of the supervisor. */

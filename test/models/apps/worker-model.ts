@@ -7,7 +7,7 @@ import type {
   AppSeed,
   TimedPhase,
 } from '../../../src/deploy/apps/machine/app-events.ts';
-import { actuatorName } from '../../../src/deploy/apps/machine/app-events.ts';
+import { appsName } from '../../../src/deploy/apps/machine/app-events.ts';
 import { workerMachine } from '../../../src/deploy/apps/machine/worker-machine.ts';
 import {
   deferWork,
@@ -367,7 +367,7 @@ export const workerModel: Model<WorkerMachine, AppMemory> = {
             if (event.type !== 'app.work') return;
             const { changes, effects } = deferWork({ ...context, heard: {} }, event);
             enqueue.assign({ work: true, heard: { ...context.heard, ...changes.heard } });
-            for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
+            for (const effect of effects) enqueue.sendTo(actorOfNode(appsName), effect);
           }),
         },
       }),
@@ -452,7 +452,7 @@ export const workerModel: Model<WorkerMachine, AppMemory> = {
             if (event.type !== 'change.failed') return;
             const { changes, effects } = noteChangeFailed(context, event);
             enqueue.assign({ ...changes, attempts: event.attempts });
-            for (const effect of effects) enqueue.sendTo(actorOfNode(actuatorName), effect);
+            for (const effect of effects) enqueue.sendTo(actorOfNode(appsName), effect);
           }),
         },
       }),

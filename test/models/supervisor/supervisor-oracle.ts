@@ -30,7 +30,7 @@ const restartsMax = 5;
 const rereadsMax = 2;
 const linkFailuresMax = 5;
 const reportersMin = 2;
-const services = ['applier', 'storeWriter', 'dialLoop', 'endpoint', 'paramActuator', 'tree'];
+const services = ['applier', 'storeWriter', 'dialLoop', 'endpoint', 'apps', 'tree'];
 
 export function beginSupervisor(
   { membership, revoked, beginsAgain = false }: SupervisorInput,

@@ -10,7 +10,7 @@ import { reportsName, sendFrom } from '../../../../machines/index.ts';
 import { formatTimestamp } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { AppRow, AssignedText, Assignment, AssignmentStore, Offer, OfferAnswer } from '../../ports.ts';
-import type { OffersToActuator } from '../machine/app-events.ts';
+import type { OffersToApps } from '../machine/app-events.ts';
 import { lostAppsNote } from '../ports/recorded-app.ts';
 import {
   type AppDefinition,
@@ -38,7 +38,7 @@ export function offerDefinitionsActor(needs: OffersNeeds & Needs<'reporter' | 'f
   return callbackActor<{ type: string }, Record<never, never>>(({ sendBack, self, system, inbox }) => {
     const { assignments } = ports.store.apps;
     const round = { ports, files, log, assignments };
-    const tell = (event: OffersToActuator) => sendBack(event);
+    const tell = (event: OffersToApps) => sendBack(event);
     const asked = new Set<string>();
     const verified = new Map<string, AppDefinition>();
     const cancels: (() => void)[] = [];
@@ -48,7 +48,7 @@ export function offerDefinitionsActor(needs: OffersNeeds & Needs<'reporter' | 'f
         tell({ type: 'offers.answered', isAnyRefused: true });
       });
 
-    const announce = (events: readonly OffersToActuator[]) => {
+    const announce = (events: readonly OffersToApps[]) => {
       for (const event of events) tell(event);
       sendFrom(self, system.get(reportsName), { type: 'facts.changed' });
     };
@@ -127,10 +127,10 @@ function isOpen(one: Assignment): one is OpenAssignment {
 function takeTogether(
   round: Round,
   verified: Map<string, AppDefinition>,
-  announce: (events: readonly OffersToActuator[]) => void,
+  announce: (events: readonly OffersToApps[]) => void,
 ): void {
   const judge = (definition: AppDefinition) => judgeHere(round, definition, null, verified);
-  const events: OffersToActuator[] = [];
+  const events: OffersToApps[] = [];
   const take = (definition: AppDefinition) => {
     const { name: app, signed } = definition;
     events.push(...takeAnswer(round, { app, value: signed?.value ?? '' }, judge(definition)));
@@ -150,10 +150,10 @@ function takeAnswer(
   round: Round,
   { app, value, keepsLocal }: Omit<Offer, 'local'>,
   answer: OfferAnswer,
-): OffersToActuator[] {
+): OffersToApps[] {
   const { ports, assignments, log } = round;
   const row = ports.store.apps.app(app);
-  const wake: OffersToActuator[] = [{ type: 'pending.found', apps: [{ app, params: [] }] }];
+  const wake: OffersToApps[] = [{ type: 'pending.found', apps: [{ app, params: [] }] }];
   // The verifier accepts an offer for a local app only when the two are equal.
   const equalsLocal = answer.ok && row !== null && row.definition.signed === undefined;
   // The local file is set aside, so the app moves over even if a newer version has arrived since the offer.
@@ -206,7 +206,7 @@ function replaceEqual({ assignments, files }: Round, row: AppRow, definition: Ap
   files.added();
 }
 
-function beginApp(round: Round, text: AssignedText, definition: AppDefinition): OffersToActuator[] {
+function beginApp(round: Round, text: AssignedText, definition: AppDefinition): OffersToApps[] {
   const { ports, assignments, files } = round;
   const { apps } = ports.store;
   // g[impl window.healed]

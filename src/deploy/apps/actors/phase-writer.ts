@@ -12,8 +12,8 @@ import { assert } from '../../../protocol/index.ts';
 import type { Result } from '../../../protocol/types.ts';
 import type { AppChange, AppRow, AppStore } from '../../ports.ts';
 import { isAtRest } from '../../trials/actors/own-trial.ts';
-import { actorOfApp } from '../machine/actuator-machine.ts';
 import type { AppFinding, AppWork, StepProposed } from '../machine/app-events.ts';
+import { actorOfApp } from '../machine/apps-machine.ts';
 import type { AppEvent, PhaseContext } from '../machine/phase-machine.ts';
 import { phaseAfter } from '../machine/phase-machine.ts';
 import {

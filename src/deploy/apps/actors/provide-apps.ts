@@ -3,7 +3,7 @@ import type { AnyActorLogic } from 'xstate';
 import { logFailure } from '../../../../actors/log-failure.ts';
 import { oncePerNode } from '../../../../actors/per-node.ts';
 import { deployActor, deploying } from '../../actors/resources.ts';
-import { actuatorMachine } from '../machine/actuator-machine.ts';
+import { appsMachine } from '../machine/apps-machine.ts';
 import { healthMachine } from '../machine/health-machine.ts';
 import { phaseMachine } from '../machine/phase-machine.ts';
 import { workerMachine } from '../machine/worker-machine.ts';
@@ -27,8 +27,8 @@ export type UndoActors = {
     | 'checker']: AnyActorLogic;
 };
 
-export function provideActuator() {
-  return actuatorMachine.provide({
+export function provideApps() {
+  return appsMachine.provide({
     actions: { logFailure },
     actors: {
       registry: deployActor(appRegistryActor),

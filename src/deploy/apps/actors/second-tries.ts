@@ -8,8 +8,8 @@ import { declareNote } from '../../../ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';
-import { actorOfApp } from '../machine/actuator-machine.ts';
 import type { AppWork } from '../machine/app-events.ts';
+import { actorOfApp } from '../machine/apps-machine.ts';
 import { afterOtherAppPassed, isAbout } from '../rules/index.ts';
 import { storedApp } from './app-values.ts';
 

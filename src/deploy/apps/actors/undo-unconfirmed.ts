@@ -1,5 +1,5 @@
 /**
- * Undoes an unconfirmed change of a healed member from its recovery file, in the two cases where the param actuator cannot do it.
+ * Undoes an unconfirmed change of a healed member from its recovery file, in the two cases where the apps actor cannot do it.
  *
  * The version cannot arrive through a firewall that the change has closed, and the app's machine does not run without the version. And a
  * signed app that the grove withdraws before the app is back never gets a machine again. In both cases the change gets its usual time, and

@@ -1,5 +1,5 @@
 /**
- * The events around apps: from operators and the supervisor to the actuator, and from there to the machine of each app
+ * The events around apps: from operators and the supervisor to the apps actor, and from there to the machine of each app
  * and back. None of them holds the value of a param: values stay in the store, and with the pending requests.
  */
 
@@ -8,7 +8,7 @@ import type { Json, Refusal, Result } from '../../../protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppAsk, AppPhase, PhaseEvent } from '../rules/index.ts';
 
-export const actuatorName = 'paramActuator';
+export const appsName = 'apps';
 
 export type AppAskKind = AppAsk['what'];
 
@@ -62,7 +62,7 @@ export interface WaitingParam {
   readonly seq: number;
 }
 
-// Operator → supervisor → actuator → registry or app.
+// Operator → supervisor → apps → registry or app.
 /** A request of an operator about an app. Its values are stored under the request's id, outside the events. */
 export type AppRequest = {
   readonly type: 'app.request';
@@ -71,7 +71,7 @@ export type AppRequest = {
   readonly what: AppAskKind;
 };
 
-// Supervisor → actuator.
+// Supervisor → apps.
 /** A payload changed params or asks for a retry: apps may have work. */
 type ParamsChanged = {
   readonly type: 'params.changed';
@@ -79,9 +79,9 @@ type ParamsChanged = {
   /** A changed param is named like the param of a signed app. */
   readonly mayAssign?: true;
 };
-export type SupervisorToActuator = AppRequest | ParamsChanged;
+export type SupervisorToApps = AppRequest | ParamsChanged;
 
-// Registry or app → actuator, which passes them to the supervisor.
+// Registry or app → apps, which passes them to the supervisor.
 /** A request about an app ended. */
 export type AppSettled = {
   readonly type: 'app.settled';
@@ -91,12 +91,12 @@ export type AppSettled = {
 /** Events about an app for operators. */
 export type AppHappened = { readonly type: 'app.happened'; readonly events: readonly DeployEvent[] };
 
-// Actuator ⇄ registry.
+// Apps ⇄ registry.
 /** Find the mappings that have a pending value. */
 type PendingFind = { readonly type: 'pending.find' };
 /** Look an app up again: its machine failed. */
 type AppLook = { readonly type: 'app.look'; readonly app: string };
-export type ActuatorToRegistry = AppRequest | PendingFind | AppLook;
+export type AppsToRegistry = AppRequest | PendingFind | AppLook;
 /** The stored apps of this node, with the operations that a previous process did not finish. */
 type RegistryRead = { readonly type: 'registry.read'; readonly apps: readonly AppSeed[] };
 /** These apps have mappings that wait. */
@@ -104,29 +104,23 @@ type PendingFound = {
   readonly type: 'pending.found';
   readonly apps: readonly { readonly app: string; readonly params: readonly WaitingParam[] }[];
 };
-/** The registry read an app for which the actuator has to start a machine, because the app is new or its machine failed. */
+/** The registry read an app for which the apps actor has to start a machine, because the app is new or its machine failed. */
 type AppFound = { readonly type: 'app.found'; readonly seed: AppSeed };
 /** The grove assigns a definition that its app has not taken, and the verifier may have a new answer. */
 export type OffersDue = { readonly type: 'offers.due' };
-export type RegistryToActuator =
-  | OffersDue
-  | RegistryRead
-  | PendingFound
-  | AppFound
-  | AppSettled
-  | AppHappened;
+export type RegistryToApps = OffersDue | RegistryRead | PendingFound | AppFound | AppSettled | AppHappened;
 
-// Round of offers → actuator.
+// Round of offers → apps.
 /** The verifier has answered for every assigned definition. */
 export type OffersAnswered = { readonly type: 'offers.answered'; readonly isAnyRefused: boolean };
-export type OffersToActuator = OffersAnswered | PendingFound | AppFound | AppHappened;
+export type OffersToApps = OffersAnswered | PendingFound | AppFound | AppHappened;
 
-// Actuator → app (AppRequest too).
+// Apps → app (AppRequest too).
 /** Grove params that this app follows changed. */
 export type AppWork = { readonly type: 'app.work'; readonly params: readonly WaitingParam[] };
-export type ActuatorToApp = AppRequest | AppWork;
+export type AppsToApp = AppRequest | AppWork;
 
-// App ⇄ its worker (ActuatorToApp too).
+// App ⇄ its worker (AppsToApp too).
 export type WorkerToApp =
   | { readonly type: 'operation.began' }
   /** The worker runs no operation now. With `failed`, the worker waits for its back-off to end. */
@@ -208,10 +202,10 @@ export type CheckerToHealth =
   | { readonly type: 'probe.ended'; readonly pauseMs: number }
   | Extract<HealthToApp, { type: 'probes.passed' | 'health.changed' }>;
 
-// Worker or health actor → actuator (AppSettled and AppHappened too).
+// Worker or health actor → apps (AppSettled and AppHappened too).
 /** The app is removed; its machine is done. */
 export type AppGone = { readonly type: 'app.gone'; readonly app: string };
-export type AppToActuator = AppSettled | AppHappened | AppGone;
+export type AppToApps = AppSettled | AppHappened | AppGone;
 
 // Operator → diagnoses.
 /** An operator's request. Its callback is in the resource `diagnoses`. */

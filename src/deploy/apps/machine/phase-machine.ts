@@ -15,9 +15,9 @@ import { unprovidedAction, unprovidedActor } from '../../../../machines/unprovid
 import type { AppPhase, PhaseEvent } from '../rules/index.ts';
 import { appDelays } from './app-delays.ts';
 import type {
-  ActuatorToApp,
   AppFinding,
   AppSeed,
+  AppsToApp,
   HealthPace,
   HealthToApp,
   StepProposed,
@@ -45,7 +45,7 @@ export type AppEvent =
   | PhaseEvent
   | StepProposed
   | AppFinding
-  | ActuatorToApp
+  | AppsToApp
   | WorkerToApp
   | HealthToApp
   | { readonly type: 'probation.expired' | 'health.restart' }

@@ -7,12 +7,12 @@ import type { Step } from '../../../../machines/step.ts';
 import type { Json, Refusal, Result } from '../../../protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type {
-  ActuatorToApp,
   AppFinding,
   AppOperation,
   AppRequest,
   AppSeed,
-  AppToActuator,
+  AppsToApp,
+  AppToApps,
   ProbationVerdict,
   TimedPhase,
   VerdictReached,
@@ -129,7 +129,7 @@ export type RemoveDone =
   | { readonly type: 'remove.failed'; readonly refusal: Refusal };
 
 export type AppMachineEvent =
-  | ActuatorToApp
+  | AppsToApp
   | StartRecorded
   | LeftoversGone
   | ChangeDone
@@ -140,7 +140,7 @@ export type AppMachineEvent =
   | VerdictDone
   | RemoveDone;
 
-export type AppStep = Step<AppContext, AppToActuator>;
+export type AppStep = Step<AppContext, AppToApps>;
 
 export function initialAppContext(seed: AppSeed): AppContext {
   const { app, installed, attempts, work, installAgain, failed, leftovers } = seed;
@@ -165,11 +165,11 @@ export function initialAppContext(seed: AppSeed): AppContext {
 export function settled(
   requestId: string,
   verdict: Result<{ readonly [key: string]: Json }, Refusal>,
-): AppToActuator {
+): AppToApps {
   return { type: 'app.settled', requestId, verdict };
 }
 
 /** An empty list of events sends no message. */
-export function happened(events: readonly DeployEvent[]): AppToActuator[] {
+export function happened(events: readonly DeployEvent[]): AppToApps[] {
   return events.length === 0 ? [] : [{ type: 'app.happened', events }];
 }

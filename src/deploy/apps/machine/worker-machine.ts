@@ -9,8 +9,8 @@ import { interpreter } from '../../../../machines/interpreter.ts';
 import { changing } from '../../../../machines/step.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
 import { appDelays } from './app-delays.ts';
-import type { AppRequest, AppSeed, AppToActuator, WorkerToApp } from './app-events.ts';
-import { actuatorName } from './app-events.ts';
+import type { AppRequest, AppSeed, AppToApps, WorkerToApp } from './app-events.ts';
+import { appsName } from './app-events.ts';
 import {
   type AppContext,
   type AppMachineEvent,
@@ -71,7 +71,7 @@ const base = setup({
   },
 });
 
-const { on, take } = interpreter(base).sendingTo<AppToActuator>(actorOfNode(actuatorName));
+const { on, take } = interpreter(base).sendingTo<AppToApps>(actorOfNode(appsName));
 
 const busy = { 'app.request': { actions: 'refuseBusy' }, 'app.work': { actions: 'deferWork' } } as const;
 const cancel = { guard: 'cancels', actions: ['cancelOperation', 'acceptCancel'] } as const;
@@ -271,7 +271,7 @@ export const workerMachine = base
           'remove.failed': { target: 'free', actions: 'noteRemoveFailed' },
         },
       },
-      // The actuator stops the app, and answers the requests that are still on their way.
+      // The apps actor stops the app, and answers the requests that are still on their way.
       removed: {},
     },
   });

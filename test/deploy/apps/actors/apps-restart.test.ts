@@ -158,7 +158,7 @@ describe('a node that starts again', () => {
   });
 });
 
-describe('the actuator', () => {
+describe('the apps actor', () => {
   const mistaken = () => {
     throw new Error('a mistake of ours');
   };
@@ -189,7 +189,7 @@ describe('the actuator', () => {
     member.hooks.manner = () => ({ ms: 50_000 });
     await leader.set('hail', 'second');
     grove.advance(1_000);
-    const app = member.system.supervisor.system.get('paramActuator').getSnapshot().children['app.web'];
+    const app = member.system.supervisor.system.get('apps').getSnapshot().children['app.web'];
     const children = Object.values<AnyActorRef>(app.getSnapshot().children);
     const statuses = () => children.map((child) => child.getSnapshot().status);
     expect(statuses()).toContain('active');
@@ -305,7 +305,7 @@ function countReads(looked: string[]): (store: DeployStore) => DeployStore {
 function createMany(member: TestNode): void {
   const at = '2026-05-07T12:00:00Z';
   const params = ['aaa', 'bbb', 'ccc', 'ddd', 'eee'].map((name) => paramOf(name));
-  const actuator = member.system.supervisor.system.get('paramActuator');
+  const appsActor = member.system.supervisor.system.get('apps');
   const applied = { generation: 1, appliedGeneration: 1, attempts: 0, lastError: null };
   for (let number = 0; number < 200; number += 1) {
     const app = `app-${number}`;
@@ -333,6 +333,6 @@ function createMany(member: TestNode): void {
       failed: false,
       leftovers: [],
     };
-    actuator?.send({ type: 'app.found', seed });
+    appsActor?.send({ type: 'app.found', seed });
   }
 }

@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { storedApp } from '../../../../src/deploy/apps/actors/app-values.ts';
 import type { HealthRecords } from '../../../../src/deploy/apps/actors/health-records.ts';
-import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
-import { actuatorName } from '../../../../src/deploy/apps/machine/app-events.ts';
+import { appsName } from '../../../../src/deploy/apps/machine/app-events.ts';
+import { actorOfApp } from '../../../../src/deploy/apps/machine/apps-machine.ts';
 import { showApp } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';
@@ -105,7 +105,7 @@ const stateOfMember = () => rollout(leader).members.find(({ is_self }) => !is_se
 const problems = () => problemsOf(member).map(({ code }) => code);
 const health = () => member.system.healthRecords.healthOf('web');
 const phase = () =>
-  member.system.supervisor.system.get(actuatorName).getSnapshot().children['app.web'].getSnapshot().value;
+  member.system.supervisor.system.get(appsName).getSnapshot().children['app.web'].getSnapshot().value;
 
 // g[verify change.undo-judged]
 describe('an undo', () => {

@@ -1,7 +1,7 @@
 /** Whole nodes whose apps find back to a state that worked, also when a second thing goes wrong. */
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { actorOfApp } from '../../../../src/deploy/apps/machine/actuator-machine.ts';
+import { actorOfApp } from '../../../../src/deploy/apps/machine/apps-machine.ts';
 import { showApp } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';

@@ -1,5 +1,5 @@
 /**
- * The param actuator: it runs a machine for each app of this node, routes requests to them, and after a payload with
+ * The apps actor: it runs a machine for each app of this node, routes requests to them, and after a payload with
  * changed params wakes the apps with waiting mappings. Slow apps do not delay others. It also has the signed
  * definitions that the grove assigns verified, and offers refused ones again.
  */
@@ -13,17 +13,17 @@ import { appOfParam, refusalOf } from '../../../protocol/index.ts';
 import type { Refusal } from '../../../protocol/types.ts';
 import { appDelays, retryDelay } from './app-delays.ts';
 import type {
-  ActuatorToRegistry,
   AppGone,
   AppSeed,
-  OffersToActuator,
-  RegistryToActuator,
-  SupervisorToActuator,
+  AppsToRegistry,
+  OffersToApps,
+  RegistryToApps,
+  SupervisorToApps,
 } from './app-events.ts';
-import { actuatorName } from './app-events.ts';
+import { appsName } from './app-events.ts';
 import { phaseMachine } from './phase-machine.ts';
 
-export interface ActuatorContext {
+export interface AppsContext {
   /** Apps that have a machine. */
   readonly apps: readonly string[];
   /** Apps whose machine failed and has not been restarted yet. */
@@ -35,10 +35,10 @@ export interface ActuatorContext {
 }
 
 type AppBroke = { readonly type: `xstate.error.actor.app.${string}`; readonly actorId: string };
-type ActuatorEvent =
-  | SupervisorToActuator
-  | RegistryToActuator
-  | OffersToActuator
+type AppsEvent =
+  | SupervisorToApps
+  | RegistryToApps
+  | OffersToApps
   | AppGone
   | AppBroke
   | { readonly type: 'app.restart'; readonly app: string };
@@ -48,12 +48,12 @@ const forRegistry: readonly string[] = ['create', 'unmap'];
 
 const base = setup({
   types: {
-    context: {} as ActuatorContext,
-    events: {} as ActuatorEvent,
+    context: {} as AppsContext,
+    events: {} as AppsEvent,
     input: {} as Record<never, never>,
   },
   actors: {
-    registry: unprovidedActor<Record<never, never>, ActuatorToRegistry>('registry'),
+    registry: unprovidedActor<Record<never, never>, AppsToRegistry>('registry'),
     offerDefinitions: unprovidedActor<Record<never, never>>('offerDefinitions'),
     app: phaseMachine,
   },
@@ -70,7 +70,7 @@ const base = setup({
   delays: { ...appDelays, offerRetry: ({ context }) => retryDelay(context.refusedRounds ?? 0) },
 });
 
-export const actuatorMachine = base
+export const appsMachine = base
   .extend({
     actions: {
       passUp: base.enqueueActions(({ context, event, enqueue }) => {
@@ -159,7 +159,7 @@ export const actuatorMachine = base
     },
   })
   .createMachine({
-    id: 'paramActuator',
+    id: 'apps',
     context: { apps: [], broken: [], asked: [] },
     invoke: { src: 'registry', id: 'registry', input: {} },
     initial: 'reading',
@@ -216,14 +216,14 @@ export const actuatorMachine = base
     },
   });
 
-/** The actuator's event for the supervisor's news. */
-export function actuatorEventOf(news: ChildNews): SupervisorToActuator | null {
+/** The apps's event for the supervisor's news. */
+export function appsEventOf(news: ChildNews): SupervisorToApps | null {
   if (news.type !== 'values.changed') return null;
   const mayAssign = news.names.some((name) => appOfParam(name) !== null);
   return { type: 'params.changed', seq: news.seq, ...(mayAssign && { mayAssign }) };
 }
 
-function settledAsUnknown({ app, requestId }: ActuatorContext['asked'][number]): ChildSettled {
+function settledAsUnknown({ app, requestId }: AppsContext['asked'][number]): ChildSettled {
   return refused(requestId, refusalOf('no-app', app).reason);
 }
 
@@ -238,7 +238,7 @@ function refused(requestId: string, reason: Refusal): ChildSettled {
 
 /** Undefined while the app has no machine. */
 export function actorOfApp(system: AnyActorRef['system'], app: string): AnyActorRef | undefined {
-  return system.get(actuatorName)?.getSnapshot().children?.[appActorId(app)];
+  return system.get(appsName)?.getSnapshot().children?.[appActorId(app)];
 }
 
 /** The health actor of an app; undefined while the app has no machine. */
@@ -247,7 +247,7 @@ export function healthOfApp(system: AnyActorRef['system'], app: string): AnyActo
 }
 
 export function isAnyAppOperating(system: AnyActorRef['system']): boolean {
-  const apps: readonly string[] = system.get(actuatorName)?.getSnapshot().context?.apps ?? [];
+  const apps: readonly string[] = system.get(appsName)?.getSnapshot().context?.apps ?? [];
   return apps.some((app) =>
     actorOfApp(system, app)?.getSnapshot().children?.worker?.getSnapshot().matches('operating'),
   );

@@ -1,28 +1,22 @@
-/** The param actuator with up to two apps, a new app and an unknown one, and all events of its registry and apps. */
+/** The apps actor with up to two apps, a new app and an unknown one, and all events of its registry and apps. */
 import { enqueueActions, fromCallback } from 'xstate';
-import { actuatorMachine, appActorId } from '../../../src/deploy/apps/machine/actuator-machine.ts';
 import type { AppAskKind, AppSeed, WaitingParam } from '../../../src/deploy/apps/machine/app-events.ts';
+import { appActorId, appsMachine } from '../../../src/deploy/apps/machine/apps-machine.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Moment, Possible } from '../model.ts';
-import {
-  type ActuatorEvent,
-  type ActuatorMemory,
-  type Asked,
-  beginActuator,
-  judgeActuator,
-} from './actuator-oracle.ts';
+import { type AppsEvent, type AppsMemory, type Asked, beginApps, judgeApps } from './apps-oracle.ts';
 
 /** The apps' actors do nothing, because the model only compares events. */
 const silent = fromCallback(() => undefined);
-const machine = actuatorMachine.provide({
+const machine = appsMachine.provide({
   actors: { registry: silent, offerDefinitions: silent, app: silent } as never,
 });
-type ActuatorMachine = typeof machine;
+type AppsMachine = typeof machine;
 
 const refusal = { code: 'requirements_invalid', message: 'no' } as const;
 const params: readonly WaitingParam[] = [{ appParam: 'greeting', seq: 5 }];
 
-function possible(label: string, event: ActuatorEvent): Possible<ActuatorMachine> {
+function possible(label: string, event: AppsEvent): Possible<AppsMachine> {
   return { label, event };
 }
 
@@ -38,7 +32,7 @@ function seedOf(app: string): AppSeed {
   };
 }
 
-function alphabet(moment: Moment<ActuatorMachine, ActuatorMemory>): readonly Possible<ActuatorMachine>[] {
+function alphabet(moment: Moment<AppsMachine, AppsMemory>): readonly Possible<AppsMachine>[] {
   const { memory, reach } = moment;
   // Requests take the same way during offers, so the graph explores offers without them, and walks mix the two.
   if (reach !== 'walk' && memory.offers !== 'none') return aboutOffers(memory);
@@ -60,7 +54,7 @@ function alphabet(moment: Moment<ActuatorMachine, ActuatorMemory>): readonly Pos
   ];
 }
 
-function aboutOffers({ read, offers, refusals }: ActuatorMemory): readonly Possible<ActuatorMachine>[] {
+function aboutOffers({ read, offers, refusals }: AppsMemory): readonly Possible<AppsMachine>[] {
   if (!read) return [];
   const answers = offers === 'open' ? [false, ...(refusals < 3 ? [true] : [])] : [];
   return [
@@ -72,7 +66,7 @@ function aboutOffers({ read, offers, refusals }: ActuatorMemory): readonly Possi
   ];
 }
 
-function ask({ asked }: ActuatorMemory, isWalk: boolean): readonly Possible<ActuatorMachine>[] {
+function ask({ asked }: AppsMemory, isWalk: boolean): readonly Possible<AppsMachine>[] {
   const free = ['r', 's', 't', 'u', 'v', 'w'].find((id) => asked.every(({ requestId }) => requestId !== id));
   const requestId = free ?? 'more';
   const kinds: readonly AppAskKind[] = isWalk
@@ -88,9 +82,9 @@ function ask({ asked }: ActuatorMemory, isWalk: boolean): readonly Possible<Actu
   );
 }
 
-function fromRegistry(memory: ActuatorMemory): readonly Possible<ActuatorMachine>[] {
+function fromRegistry(memory: AppsMemory): readonly Possible<AppsMachine>[] {
   const { read, apps, broken, asked, looking, finding } = memory;
-  const may: Possible<ActuatorMachine>[] = [];
+  const may: Possible<AppsMachine>[] = [];
   if (!read) {
     for (const some of [[], ['web'], ['web', 'mail']]) {
       may.push(possible(`reads [${some}]`, { type: 'registry.read', apps: some.map(seedOf) }));
@@ -113,7 +107,7 @@ function fromRegistry(memory: ActuatorMemory): readonly Possible<ActuatorMachine
 }
 
 /** Events of apps: an answer, a removal, and a failed machine. */
-function fromApps({ apps, asked }: ActuatorMemory): readonly Possible<ActuatorMachine>[] {
+function fromApps({ apps, asked }: AppsMemory): readonly Possible<AppsMachine>[] {
   return apps.flatMap((app) => {
     const own = asked.filter((one) => one.app === app && one.what !== 'create' && one.what !== 'unmap');
     const actorId = appActorId(app);
@@ -127,7 +121,7 @@ function fromApps({ apps, asked }: ActuatorMemory): readonly Possible<ActuatorMa
   });
 }
 
-function answersTo({ requestId, what }: Asked): readonly Possible<ActuatorMachine>[] {
+function answersTo({ requestId, what }: Asked): readonly Possible<AppsMachine>[] {
   const answer = { type: 'app.settled', requestId } as const;
   return [
     possible(`${requestId} is done (${what})`, { ...answer, verdict: { ok: true, value: {} } }),
@@ -135,7 +129,7 @@ function answersTo({ requestId, what }: Asked): readonly Possible<ActuatorMachin
   ];
 }
 
-export const actuatorModel: Model<ActuatorMachine, ActuatorMemory> = {
+export const appsModel: Model<AppsMachine, AppsMemory> = {
   machine,
   starts: [{ name: 'a node that starts', input: {} }],
   alphabet,
@@ -147,8 +141,8 @@ export const actuatorModel: Model<ActuatorMachine, ActuatorMemory> = {
   }),
   matters: () => null,
   oracle: {
-    begin: (_start, first) => beginActuator(first),
-    judge: judgeActuator,
+    begin: (_start, first) => beginApps(first),
+    judge: judgeApps,
     view: ({ read, apps, broken, asked }) => ({
       read,
       apps,

@@ -1,5 +1,5 @@
 /**
- * What the param actuator may do, from the rules `actuation.*` and `apps.*`: one machine for each app and no other, each request
+ * What the apps actor may do, from the rules `actuation.*` and `apps.*`: one machine for each app and no other, each request
  * to where it belongs and answered once, changes to those whose mappings wait, and a machine that fails is its own app's
  * affair.
  */
@@ -7,13 +7,13 @@ import type {
   AppGone,
   AppSeed,
   OffersAnswered,
-  RegistryToActuator,
-  SupervisorToActuator,
+  RegistryToApps,
+  SupervisorToApps,
 } from '../../../src/deploy/apps/machine/app-events.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening, to } from '../model.ts';
 
-export interface ActuatorMemory {
+export interface AppsMemory {
   /** The registry has reported the apps of this node. */
   readonly read: boolean;
   /** Apps with a machine, ascending. */
@@ -36,9 +36,9 @@ export interface Asked {
   readonly what: string;
 }
 
-export type ActuatorEvent =
-  | SupervisorToActuator
-  | RegistryToActuator
+export type AppsEvent =
+  | SupervisorToApps
+  | RegistryToApps
   | AppGone
   | OffersAnswered
   | { readonly type: `xstate.error.actor.app.${string}`; readonly actorId: string }
@@ -46,7 +46,7 @@ export type ActuatorEvent =
 
 /** The outputs that the rules demand of one step, as short words. */
 interface Due {
-  readonly memory: ActuatorMemory;
+  readonly memory: AppsMemory;
   /** To the supervisor: `answers r ok`, `tells AppRegistered`. */
   readonly up?: readonly string[];
   /** To the registry: `pending.find`, `app.look web`, `app.request r`. */
@@ -62,8 +62,8 @@ const restartMs = 5_000;
 
 type Surrounded = Pick<Happening<never>, 'rows' | 'after'>;
 
-export function beginActuator({ rows, after }: Surrounded): ActuatorMemory {
-  const memory: ActuatorMemory = {
+export function beginApps({ rows, after }: Surrounded): AppsMemory {
+  const memory: AppsMemory = {
     read: false,
     apps: [],
     broken: [],
@@ -79,10 +79,7 @@ export function beginActuator({ rows, after }: Surrounded): ActuatorMemory {
   return memory;
 }
 
-export function judgeActuator(
-  before: ActuatorMemory,
-  { event, rows, after }: Happening<ActuatorEvent>,
-): ActuatorMemory {
+export function judgeApps(before: AppsMemory, { event, rows, after }: Happening<AppsEvent>): AppsMemory {
   const due = hear(before, event);
   const said = to(rows, 'parent').flatMap(wordsOf);
   demand(same(said, due.up), `says [${said}], should say [${due.up ?? ''}]`);
@@ -102,7 +99,7 @@ export function judgeActuator(
   return due.memory;
 }
 
-function hear(memory: ActuatorMemory, event: ActuatorEvent): Due {
+function hear(memory: AppsMemory, event: AppsEvent): Due {
   const { apps, broken, asked } = memory;
   if (event.type.startsWith('xstate.after.')) return { memory: { ...memory, offers: 'open' } };
   switch (event.type) {
@@ -178,8 +175,8 @@ function hear(memory: ActuatorMemory, event: ActuatorEvent): Due {
 }
 
 function request(
-  memory: ActuatorMemory,
-  { requestId, app, what }: Extract<ActuatorEvent, { type: 'app.request' }>,
+  memory: AppsMemory,
+  { requestId, app, what }: Extract<AppsEvent, { type: 'app.request' }>,
 ): Due {
   const taken = { ...memory, asked: [...memory.asked, { app, requestId, what }] };
   const passed = `app.request ${requestId}`;
@@ -197,16 +194,13 @@ function request(
 }
 
 /** What the app was asked and has not answered. What the registry was asked is not its affair. */
-function askedOf({ asked }: ActuatorMemory, app: string) {
+function askedOf({ asked }: AppsMemory, app: string) {
   const isItsOwn = (one: Asked) => one.app === app && !ofRegistry.includes(one.what);
   return { left: asked.filter(isItsOwn), others: asked.filter((one) => !isItsOwn(one)) };
 }
 
 /** The registry, and one machine for each app that has not failed. */
-function judgeActors(
-  { apps, broken, looking, offers }: ActuatorMemory,
-  after: Happening<never>['after'],
-): void {
+function judgeActors({ apps, broken, looking, offers }: AppsMemory, after: Happening<never>['after']): void {
   const alive = after.children.map(({ id }) => id).toSorted();
   const due = [
     'registry',
@@ -219,7 +213,7 @@ function judgeActors(
   demand(planned.join() === awaited.join(), `looks again for [${planned}], should for [${awaited}]`);
 }
 
-function judgeDelays(event: ActuatorEvent, rows: readonly Row[], { refusals }: ActuatorMemory): void {
+function judgeDelays(event: AppsEvent, rows: readonly Row[], { refusals }: AppsMemory): void {
   const delays = rows.flatMap((row) => ('delay' in row ? [row.delay] : []));
   const backOff = event.type === 'offers.answered' && event.isAnyRefused ? [1_000 * 2 ** refusals] : [];
   const due = event.type.startsWith('xstate.error.') ? [restartMs] : backOff;
