@@ -92,7 +92,9 @@ it('no message and no page but that on upgrading names --force, and each --accep
     )
     .filter((path) => /\.(?:tsx?|md|sh)$/.test(path))
     .concat('README.md');
-  expect(files.filter((path) => /(?<!'|rm |dpkg [^\n]*)--force\b/.test(textOf(path)))).toEqual([]);
+  expect(files.filter((path) => /(?<!'|rm |dpkg [^\n]*)--force\b/.test(textOf(path)))).toEqual([
+    'docs/upgrading.md',
+  ]);
   const named = files.flatMap((path) =>
     [...textOf(path).matchAll(/--accept ([a-z][a-z-]+)/g)].map(([, code]) => code),
   );
