@@ -2,6 +2,7 @@
  * Finds files that more than one app writes. Each write replaces the other app's content without an error, so
  * operators are warned.
  */
+import { getOrInsert } from '../../../protocol/index.ts';
 import { isDirectoryTarget, someFileOf } from './app-sources.ts';
 import type { AppDefinition } from './app-types.ts';
 
@@ -24,10 +25,8 @@ export function sharedTargets(
     for (const { target } of render) {
       // Every status runs this, and `placeOf` asks the file system. It follows links to directories only.
       if (namesakes.get(fileNameOf(target)) === 1) continue;
-      const place = placeOf(target);
-      const found = owners.get(place) ?? { target, apps: [] };
+      const found = getOrInsert(owners, placeOf(target), () => ({ target, apps: [] }));
       if (!found.apps.includes(name)) found.apps.push(name);
-      owners.set(place, found);
     }
   }
   return [...owners.values()].filter(({ apps }) => apps.length > 1);

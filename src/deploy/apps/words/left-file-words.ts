@@ -1,6 +1,6 @@
 /** The leader's words for files that members still have although a signed definition has dropped them, and for their notices about files. */
 
-import { detailsOf, fewOf, noticeText } from '../../../protocol/index.ts';
+import { detailsOf, fewOf, getOrInsert, noticeText } from '../../../protocol/index.ts';
 import type { RolloutSentence } from '../../rollouts/methods/results.ts';
 import type { JudgedMember } from '../../rules.ts';
 
@@ -11,11 +11,7 @@ const labelsMax = 3;
 /** One sentence for each file. It may be one that has to stay, such as a file of the distribution, so it is no problem. */
 export function leftFileSentences(members: readonly JudgedMember[]): RolloutSentence[] {
   const labelsByFile = new Map<string, string[]>();
-  const add = (file: string, label: string) => {
-    const labels = labelsByFile.get(file) ?? [];
-    labels.push(label);
-    labelsByFile.set(file, labels);
-  };
+  const add = (file: string, label: string) => getOrInsert(labelsByFile, file, () => []).push(label);
   for (const member of members) {
     const left = leftFilesOf(member);
     for (const { app, path } of left?.named ?? [])

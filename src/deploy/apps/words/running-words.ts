@@ -3,7 +3,14 @@
  * ordered by fewest distinct values: a release that splits the fleet in two matters more than a per-site address.
  */
 
-import { printable, sha256Hex, utf8Bytes, utf8Length } from '../../../protocol/index.ts';
+import {
+  getOrInsert,
+  groupedBy,
+  printable,
+  sha256Hex,
+  utf8Bytes,
+  utf8Length,
+} from '../../../protocol/index.ts';
 import { runsNoValue } from '../../../text/index.ts';
 import type { MemberApp, RunningValue } from '../methods/fleet-results.ts';
 import type { FollowedValue, FollowedValues } from '../methods/running-values.ts';
@@ -55,8 +62,7 @@ export class RunningWords {
 
   /** The text by which the members are counted. */
   counted(all: FollowedValues, app: Version): string {
-    const text = this.#counted.get(all) ?? this.#textOf(this.#choose(this.#countable(all)));
-    this.#counted.set(all, text);
+    const text = getOrInsert(this.#counted, all, () => this.#textOf(this.#choose(this.#countable(all))));
     return text || versionText(app);
   }
 
@@ -122,12 +128,7 @@ function singlesAmong(values: FollowedValues): number {
 
 function spreadsOf(fleet: readonly FollowedValues[]): ReadonlyMap<string, Spread> {
   const lists = [...new Set(fleet)].filter((values) => values.length > 0);
-  const byName = new Map<string, FollowedValue[]>();
-  for (const list of lists)
-    for (const one of list) {
-      if (!byName.has(one.name)) byName.set(one.name, []);
-      byName.get(one.name)?.push(one);
-    }
+  const byName = groupedBy(lists.flat(), ({ name }) => name);
   const spreadOf = (values: FollowedValues) => ({
     variants: new Set(values.map(({ value }) => value)).size + Number(values.length < lists.length),
     isOwn: values.every(({ source }) => source === 'own'),

@@ -1,4 +1,5 @@
 /** Which earlier source, and which of its blocks, probably resemble a new one. A wrong guess costs only bytes. */
+import { groupedBy } from '../../../protocol/index.ts';
 import type { BaseCandidates } from './block-sketch.ts';
 import { basesMax } from './file-frames.ts';
 import { blockBytes, blocksOfFile, type Manifest, type ObjectRef, type SourceFile } from './manifest.ts';
@@ -64,16 +65,10 @@ function pairFiles(earlier: Manifest, next: Manifest): (file: SourceFile) => rea
 /** Returns a function that gives a file's nearest neighbours among those of `files` with the same key. Most releases never call it. */
 function relativesBy(files: readonly SourceFile[], keyOf: (path: string) => string) {
   const entryOf = (file: SourceFile) => ({ file, order: fromName(file.path).join('/') });
-  const families = new Map<string, SourceFile[]>();
+  let families: ReadonlyMap<string, readonly SourceFile[]> | undefined;
   const sorted = new Map<string, readonly ReturnType<typeof entryOf>[]>();
   return (file: SourceFile): readonly SourceFile[] => {
-    if (families.size === 0)
-      for (const old of files) {
-        const key = keyOf(old.path);
-        const family = families.get(key) ?? [];
-        family.push(old);
-        families.set(key, family);
-      }
+    families ??= groupedBy(files, ({ path }) => keyOf(path));
     const [key, { order }] = [keyOf(file.path), entryOf(file)];
     const family =
       sorted.get(key) ??

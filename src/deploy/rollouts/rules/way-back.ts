@@ -7,7 +7,7 @@
  * What must always hold: no advice leads to a value that has failed or has run nowhere, nor to the earlier text of a secret.
  */
 
-import { type AppTrouble, appOfParam, listedApp, memoized } from '../../../protocol/index.ts';
+import { type AppTrouble, appOfParam, getOrInsert, listedApp, memoized } from '../../../protocol/index.ts';
 import { blamesAny } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import {
@@ -86,8 +86,5 @@ function isRunElsewhere(
     downFrom(listedApp(evidence.heard?.report, app)?.seq ?? 0, seq - 1).find(
       (one) => effectOf(one)?.changedFor(fp, names).length,
     );
-  const [known, key] = [searched(members), `${seq} ${app} ${names}`];
-  const isRun = known.get(key) ?? members.some(runsIt);
-  known.set(key, isRun);
-  return isRun;
+  return getOrInsert(searched(members), `${seq} ${app} ${names}`, () => members.some(runsIt));
 }

@@ -17,7 +17,7 @@ import type { Inbox } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { Timer } from '../../../../actors/timers.ts';
 import { rejoinRouteNote } from '../../../ports/index.ts';
-import { parseTimestamp } from '../../../protocol/index.ts';
+import { getOrInsert, parseTimestamp } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { Absence } from '../../apps/actors/absence.ts';
 import { restartRequest } from '../../apps/actors/own-retries.ts';
@@ -130,8 +130,7 @@ export class AppWindows {
     const states = new Map<string, WindowState>();
     const windows = new Map<string, AppWindow>();
     const add = (app: string, param: string, storedWait: AppWindow['wait']) => {
-      const state = states.get(param) ?? this.stateOf(param);
-      states.set(param, state);
+      const state = getOrInsert(states, param, () => this.stateOf(param));
       const row = restarts.includes(app) ? store.apps.app(app) : null;
       const holdsRestart = row !== null && this.awaitedByRestart(row) !== null;
       const wait = state.is === 'open' ? null : storedWait;

@@ -7,10 +7,12 @@ import {
   appValues,
   changedNames,
   describePlaces,
+  getOrInsert,
   isSealed,
   type ListedApp,
   listedAppsOf,
   listsName,
+  memoized,
   narrowedTo,
   paramOfApp,
   problemOf,
@@ -111,9 +113,9 @@ export function localWindowFindings(
       ),
     ];
     for (const problem of problems) {
-      const known = found.get(problem.app + problem.text) ?? { ...problem, members: [] };
-      known.members.push(member);
-      found.set(problem.app + problem.text, known);
+      getOrInsert(found, problem.app + problem.text, () => ({ ...problem, members: [] })).members.push(
+        member,
+      );
     }
   }
   return [...found.values()].map(findingOf);
@@ -142,18 +144,16 @@ export function unclearHoursAdvice(parts: DeployView, payload: Payload): readonl
 }
 
 /** By the table of reports, which is immutable. Each publish asks several times. */
-const windowsOfAll = new WeakMap<object, readonly string[]>();
+const windowsOfAll = memoized((known: ReturnType<typeof knownReports>['known']) => [
+  ...new Set([...known].flatMap(([, heard]) => windowParamsOf(heard.report))),
+]);
 
 /** The params that the apps of this member, or of any, have as their window. */
 export function reportedWindows(parts: DeployView, fingerprint?: string): readonly string[] {
   const { known } = knownReports(parts);
   if (fingerprint !== undefined) return windowParamsOf(known.get(fingerprint)?.report);
-  const params = windowsOfAll.get(known) ?? [
-    ...new Set([...known].flatMap(([, heard]) => windowParamsOf(heard.report))),
-  ];
-  windowsOfAll.set(known, params);
   // The leader's own report may be a moment behind a new app.
-  return [...params, ...parts.store.apps.windowParams().map(({ param }) => param)];
+  return [...windowsOfAll(known), ...parts.store.apps.windowParams().map(({ param }) => param)];
 }
 
 function membersWithWindows(parts: DeployView, { members }: Payload) {
