@@ -76,7 +76,7 @@ export const fleetMethods = {
     result: result<Fleet>(),
     run: async (call, wanted) => {
       const fleet = await readFleet(call.node, wanted, showsOutput(call));
-      if (!fleet.ok) return { ok: false, reason: namingTheLeader(call, fleet.reason) };
+      if (!fleet.ok) return namingTheLeader(call, fleet);
       if (wanted.app === undefined || fleet.value.apps_count > 0) return fleet;
       return (await refuseUnknownApp(call, wanted.app)) ?? fleet;
     },
@@ -86,10 +86,7 @@ export const fleetMethods = {
     role: 'read',
     paged: 'members',
     result: result<GroveSigners>(),
-    run: (call) => {
-      const signers = groveSigners(call.node);
-      return signers.ok ? signers : { ok: false, reason: namingTheLeader(call, signers.reason) };
-    },
+    run: (call) => namingTheLeader(call, groveSigners(call.node)),
   }),
   // i[impl fleet.diagnose]
   /** On the leader: the output of an app's `diagnose` command on one member. */
@@ -119,6 +116,6 @@ async function diagnose(call: DeployCall, app: string, on: string): Promise<Resu
   const summary = `diagnose ${app === nodeItself ? 'the node' : app} on ${label} (${fingerprint})`;
   recordAudit(node, { method: 'diagnose', summary, actor });
   const diagnosis = await diagnoseMember(node, fingerprint, app);
-  if (!diagnosis.ok) return { ok: false, reason: namingTheLeader(call, diagnosis.reason) };
+  if (!diagnosis.ok) return namingTheLeader(call, diagnosis);
   return { ok: true, value: { fingerprint, label, ...diagnosis.value } };
 }

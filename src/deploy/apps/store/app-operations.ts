@@ -11,60 +11,33 @@ import type {
   CheckResult,
   NewOperation,
   OperationChange,
-  OperationKind,
   OperationRow,
-  OperationState,
 } from '../ports/app-store.ts';
 import type { AppPhase } from '../rules/index.ts';
 import { appliedWriter, resumedSql, safetyWriter, stoppedSql } from './app-safety.ts';
 
-interface OperationColumns {
-  readonly id: number;
-  readonly app_name: string;
-  readonly kind: OperationKind;
-  readonly reason: string;
-  readonly attempt: number;
-  readonly generation: number;
-  readonly grove_seq: number | null;
-  readonly changes_json: string;
-  readonly actor_json: string;
-  readonly state: OperationState;
-  readonly started_at: string;
-  readonly finished_at: string | null;
-  readonly duration_ms: number | null;
-  readonly exit_code: number | null;
-  readonly signal: string | null;
-  readonly detail: string | null;
-  readonly output: string | null;
-  readonly restart_begun: number;
-  readonly checks_json: string | null;
-}
+type OperationColumns = Omit<OperationRow, 'changes' | 'actor' | 'restartBegun' | 'checks'> & {
+  readonly changes: string;
+  readonly actor: string;
+  readonly restartBegun: number;
+  readonly checks: string | null;
+};
+
+const selectSql = `SELECT id, app_name AS app, kind, reason, attempt, generation, grove_seq AS groveSeq, changes_json AS changes,
+    actor_json AS actor, state, started_at AS startedAt, finished_at AS finishedAt, duration_ms AS durationMs,
+    exit_code AS exitCode, signal, restart_begun AS restartBegun, detail, output, checks_json AS checks
+  FROM app_operations`;
 
 /** Largest part of a check's output that is stored. */
 const checkOutputBytesMax = 2_048;
 
-type OperationMethods =
-  | 'noteChecks'
-  | 'finishOperation'
-  | 'interruptOperations'
-  | 'noteRestart'
-  | 'noteExit'
-  | 'operation'
-  | 'operations'
-  | 'running';
-
 // g[impl apps.history]
-export function operationsTable({
-  durable,
-  relaxed: connection,
-}: Connections): Declared<Pick<AppStore, OperationMethods>> {
-  const one = connection.prepare<OperationColumns>('SELECT * FROM app_operations WHERE id = ?');
+export function operationsTable({ durable, relaxed: connection }: Connections) {
+  const one = connection.prepare<OperationColumns>(`${selectSql} WHERE id = ?`);
   const newest = connection.prepare<OperationColumns>(
-    `SELECT * FROM app_operations WHERE app_name = ? ORDER BY id DESC ${limitSql}`,
+    `${selectSql} WHERE app_name = ? ORDER BY id DESC ${limitSql}`,
   );
-  const running = connection.prepare<OperationColumns>(
-    "SELECT * FROM app_operations WHERE state = 'running' ORDER BY id",
-  );
+  const running = connection.prepare<OperationColumns>(`${selectSql} WHERE state = 'running' ORDER BY id`);
   const interrupt = connection.prepare(
     `UPDATE app_operations SET state = 'interrupted', finished_at = ?,
        detail = 'the node ended while it ran' WHERE state = 'running'`,
@@ -109,7 +82,7 @@ export function operationsTable({
 
   return {
     ...reads({
-      running: () => new Map(running.all().map(({ app_name, kind }) => [app_name, kind])),
+      running: () => new Map(running.all().map(({ app, kind }) => [app, kind])),
       operation: (id: number) => {
         const columns = one.get(id);
         return columns === undefined ? null : read(columns);
@@ -127,7 +100,7 @@ export function operationsTable({
       noteExit.run(Number(isLastStep), id);
     }),
     noteChecks: write('plain', (id, checks) => {
-      const known = parseJson<readonly CheckResult[]>(one.get(id)?.checks_json ?? '[]', connection.path);
+      const known = parseJson<readonly CheckResult[]>(one.get(id)?.checks ?? '[]', connection.path);
       const others = known.filter(
         ({ name, passed }) => !checks.some((check) => check.name === name && check.passed === passed),
       );
@@ -145,7 +118,7 @@ export function operationsTable({
         return found.map((row) => ({ ...row, state: row.restartBegun ? 'succeeded' : 'interrupted' }));
       }),
     ),
-  };
+  } satisfies Partial<Declared<AppStore>>;
 }
 
 function finishing(connection: Writer): AppStore['finishOperation'] {
@@ -208,28 +181,12 @@ export function operationWriter(
   };
 }
 
-function toOperation(columns: OperationColumns, path: string): OperationRow {
+function toOperation({ checks, ...columns }: OperationColumns, path: string): OperationRow {
   return {
-    id: columns.id,
-    app: columns.app_name,
-    kind: columns.kind,
-    reason: columns.reason,
-    attempt: columns.attempt,
-    generation: columns.generation,
-    groveSeq: columns.grove_seq,
-    changes: parseJson<readonly OperationChange[]>(columns.changes_json, path),
-    actor: parseJson<RequestActor>(columns.actor_json, path),
-    state: columns.state,
-    startedAt: columns.started_at,
-    finishedAt: columns.finished_at,
-    durationMs: columns.duration_ms,
-    exitCode: columns.exit_code,
-    signal: columns.signal,
-    restartBegun: columns.restart_begun === 1,
-    detail: columns.detail,
-    output: columns.output,
-    ...(columns.checks_json === null
-      ? {}
-      : { checks: parseJson<readonly CheckResult[]>(columns.checks_json, path) }),
+    ...columns,
+    changes: parseJson<readonly OperationChange[]>(columns.changes, path),
+    actor: parseJson<RequestActor>(columns.actor, path),
+    restartBegun: columns.restartBegun === 1,
+    ...(checks !== null && { checks: parseJson<readonly CheckResult[]>(checks, path) }),
   };
 }

@@ -45,10 +45,7 @@ function turnMsOf([, , , confirm, check]: Times): number | null {
   return check === null && confirm?.link !== true ? null : (confirm?.for_ms ?? 0);
 }
 
-export function safetyTable({
-  durable,
-  relaxed,
-}: Connections): Declared<Pick<AppStore, 'changeSafety' | 'safety' | 'noteInherited'>> {
+export function safetyTable({ durable, relaxed }: Connections) {
   const writeSafety = safetyWriter(durable);
   const inherit = relaxed.prepare('UPDATE apps SET inherited = ? WHERE name = ?');
   const preparing = fieldsWith('role', 'prepare').map((field) => `definition_json -> '${field}'`);
@@ -113,14 +110,12 @@ export function safetyTable({
   }
 
   return {
-    ...reads({
-      safety: readAll,
-    }),
+    ...reads({ safety: readAll }),
     changeSafety: write('recovery-file', (app, change) => durable.write(() => writeSafety(app, change))),
     noteInherited: write('plain', (app, differences) => {
       inherit.run(differences?.join('\n') ?? null, app);
     }),
-  };
+  } satisfies Partial<Declared<AppStore>>;
 }
 
 /** Part of a transaction. */
@@ -136,7 +131,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     'UPDATE apps SET has_good_values = 0, last_good_json = NULL, good_seq = NULL, runs_seq = NULL WHERE name = ?',
   );
 
-  function write(app: string, change: PhaseChange): void {
+  return (app, change) => {
     const { failure, runsWith, isLastGood } = change;
     writeColumns(app, change);
     if (failure !== undefined)
@@ -145,8 +140,7 @@ export function safetyWriter(connection: Writer): (app: string, change: PhaseCha
     if (runsWith === 'last-good') putBack(app);
     if (change.restored?.isOutdated) dropLastGood.run(app);
     if (isLastGood) accept(app);
-  }
-  return write;
+  };
 }
 
 /** Writes the fields of a step that each have a column. */

@@ -61,20 +61,6 @@ interface AppColumns {
   readonly inherited: string | null;
 }
 
-type AppReads =
-  | 'apps'
-  | 'app'
-  | 'appsCount'
-  | 'values'
-  | 'failingApps'
-  | 'untoldApps'
-  | 'dueRetries'
-  | 'dueRestarts'
-  | 'dueResumes'
-  | 'windowParams'
-  | 'differingApps'
-  | 'followingApps';
-
 /** The stored answer to an offer becomes stale when the app changes. */
 const forgetOfferSql = 'DELETE FROM app_offers WHERE app_name = ?';
 
@@ -159,7 +145,7 @@ export function appsTable(
   };
 }
 
-function readApps(connection: Writer): Pick<AppStore, AppReads> {
+function readApps(connection: Writer) {
   const columns = `definition_json, installed, generation, told_generation, attempts, last_error, created_at,
     revision, owed, files_state, difference, failed_step, has_good_values, is_retry_due, is_restart_due, inherited,
     phase_json, hold_json, last_good_json, tried_params_json, prepared, confirmed_json, migrates_after, endings_json, restored_json`;
@@ -169,27 +155,16 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
   const values = connection.prepare<AppParamRow>(
     'SELECT name, value, told_value AS appliedValue, generation FROM app_params WHERE app_name = ? ORDER BY name',
   );
-  const undelivered = connection.prepare<{ readonly name: string }>(
-    `SELECT name FROM apps WHERE installed = 1 AND (told_generation < generation OR owed IS NOT NULL)
-     ORDER BY name`,
-  );
-
-  const due = connection.prepare<{ readonly name: string }>(
-    'SELECT name FROM apps WHERE is_retry_due ORDER BY name',
-  );
-  const restarts = connection.prepare<{ readonly name: string }>(
-    'SELECT name FROM apps WHERE is_restart_due ORDER BY name',
-  );
-  const resumes = connection.prepare<{ readonly name: string }>(
-    `SELECT name FROM apps WHERE hold_json ->> 'until' = '${endedByLeader}' ORDER BY name`,
-  );
+  const namesWhere = (condition: string) => {
+    const names = connection.prepare<{ readonly name: string }>(
+      `SELECT name FROM apps WHERE ${condition} ORDER BY name`,
+    );
+    return () => names.all().map(({ name }) => name);
+  };
   // `instr` spares most definitions the parsing.
   const windows = connection.prepare<{ readonly app: string; readonly param: string }>(
     `SELECT name AS app, definition_json ->> 'window' AS param FROM apps
      WHERE instr(definition_json, '"window":') AND param IS NOT NULL ORDER BY name`,
-  );
-  const differing = connection.prepare<{ readonly name: string }>(
-    `SELECT name FROM apps WHERE files_state = 'differs' AND owed IS NULL AND last_error IS NULL ORDER BY name`,
   );
   const following = connection.prepare<{ readonly app: string; readonly installed: number }>(
     'SELECT name AS app, installed FROM apps WHERE name IN (SELECT app_name FROM grove_param_mappings) ORDER BY name',
@@ -225,14 +200,14 @@ function readApps(connection: Writer): Pick<AppStore, AppReads> {
     },
     appsCount: () => count.get()?.apps ?? 0,
     values: (app) => values.all(app),
-    untoldApps: () => undelivered.all().map(({ name }) => name),
+    untoldApps: namesWhere('installed = 1 AND (told_generation < generation OR owed IS NOT NULL)'),
     windowParams: () => windows.all(),
-    dueRetries: () => due.all().map(({ name }) => name),
-    dueRestarts: () => restarts.all().map(({ name }) => name),
-    dueResumes: () => resumes.all().map(({ name }) => name),
-    differingApps: () => differing.all().map(({ name }) => name),
+    dueRetries: namesWhere('is_retry_due'),
+    dueRestarts: namesWhere('is_restart_due'),
+    dueResumes: namesWhere(`hold_json ->> 'until' = '${endedByLeader}'`),
+    differingApps: namesWhere("files_state = 'differs' AND owed IS NULL AND last_error IS NULL"),
     followingApps: () => following.all().map(({ app, installed }) => ({ app, installed: installed === 1 })),
-  };
+  } satisfies Partial<AppStore>;
 }
 
 /** One transaction: the mapping, the values, what the mappings took, and what will be run. */
@@ -302,10 +277,8 @@ function redefinitionWriter(connection: Writer): (change: AppChange) => void {
   };
 }
 
-type FileMethods = 'files' | 'saveFile' | 'noteFiles' | 'forgetFilesSeen';
-
 // g[impl apps.files-kept]
-function filesTable(connection: Writer): Declared<Pick<AppStore, FileMethods>> {
+function filesTable(connection: Writer) {
   const files = connection.prepare<AppFileRow>(
     'SELECT target, seal, made_from AS madeFrom FROM app_files WHERE app_name = ? ORDER BY target',
   );
@@ -322,9 +295,7 @@ function filesTable(connection: Writer): Declared<Pick<AppStore, FileMethods>> {
     "UPDATE apps SET files_state = 'unseen', difference = NULL WHERE files_state IS NOT 'unseen'",
   );
   return {
-    ...reads({
-      files: (app: string) => files.all(app),
-    }),
+    ...reads({ files: (app: string) => files.all(app) }),
     saveFile: write('plain', (app, file) => {
       save.run({ app, ...file });
     }),
@@ -334,7 +305,7 @@ function filesTable(connection: Writer): Declared<Pick<AppStore, FileMethods>> {
     forgetFilesSeen: write('plain', () => {
       forget.run();
     }),
-  };
+  } satisfies Partial<Declared<AppStore>>;
 }
 
 /**

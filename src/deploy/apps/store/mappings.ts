@@ -4,7 +4,7 @@ import type { ParamRow } from '../../../ports/store.ts';
 import { assert } from '../../../protocol/index.ts';
 import type { Writer } from '../../../store/database.ts';
 import { bytesToUuid } from '../../../store/encoding.ts';
-import { type Declared, reads, write } from '../../../store/write-needs.ts';
+import { reads, write } from '../../../store/write-needs.ts';
 import type {
   AppChange,
   AppRedefinition,
@@ -15,30 +15,7 @@ import type {
 } from '../ports/app-store.ts';
 import { mappingsMax } from '../rules/index.ts';
 
-type MappingMethods =
-  | 'mappings'
-  | 'mappingsOf'
-  | 'mappingsCount'
-  | 'misfits'
-  | 'missingFollows'
-  | 'followedParams'
-  | 'checkedParams'
-  | 'requiredParams'
-  | 'unmap'
-  | 'pending'
-  | 'pendingOf'
-  | 'markMissed'
-  | 'groveId'
-  | 'groveParam';
-
-export interface MappingsTable extends Declared<Pick<AppStore, MappingMethods>> {
-  /** Part of a payload's transaction: mappings of these grove params wait for the change numbered `seq`. */
-  markChanged(names: readonly string[], seq: number): void;
-  /** Part of the transaction of a grove's first payload: signed apps give up the followed values that this grove lacks. */
-  markJoined(seq: number): void;
-  /** Called when the node leaves its grove. The mappings stay, with no progress in the next grove. */
-  clear(): void;
-}
+export type MappingsTable = ReturnType<typeof mappingsTable>;
 
 const mappingColumns = `app_name AS app, app_param_name AS appParam, grove_param_name AS groveParam,
   applied_seq AS appliedSeq, pending_seq AS pendingSeq, misfit`;
@@ -53,10 +30,7 @@ function followedColumn(column: 'name' | 'version_seq'): string {
 
 // g[impl healing.followed-values]
 /** `verified` gives a param as it was projected from the payload. */
-export function mappingsTable(
-  durable: Writer,
-  verified: (name: string) => ParamRow | undefined,
-): MappingsTable {
+export function mappingsTable(durable: Writer, verified: (name: string) => ParamRow | undefined) {
   const remove = durable.prepare(
     'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?',
   );
@@ -101,13 +75,15 @@ export function mappingsTable(
       groveParam,
     }),
     ...changedSide(durable),
-    unmap: write('plain', (app, appParam) => remove.run(app, appParam) > 0),
+    unmap: write('plain', (app: string, appParam: string) => remove.run(app, appParam) > 0),
     markMissed: write('plain', () => missed.run()),
     // g[impl signed.kept-outside]
-    markJoined: (seq) => {
+    /** Part of the transaction of a grove's first payload: signed apps give up the followed values that this grove lacks. */
+    markJoined: (seq: number) => {
       markSigned.run(seq);
     },
     // g[impl mapping.leave]
+    /** Called when the node leaves its grove. The mappings stay, with no progress in the next grove. */
     clear: () => {
       clear.run();
       clearVersions.run();
@@ -115,10 +91,7 @@ export function mappingsTable(
   };
 }
 
-function readMappings(
-  connection: Writer,
-  groveParam: AppStore['groveParam'],
-): Pick<AppStore, 'mappings' | 'mappingsOf' | 'misfits' | 'mappingsCount' | 'pending' | 'pendingOf'> {
+function readMappings(connection: Writer, groveParam: AppStore['groveParam']) {
   const all = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined} ORDER BY app_name, app_param_name`,
   );
@@ -153,13 +126,11 @@ function readMappings(
         const row = groveParam(mapping.groveParam);
         return { ...mapping, groveValue: row && { name: row.name, kind: row.kind, value: row.value } };
       }),
-  };
+  } satisfies Partial<AppStore>;
 }
 
 // g[impl report.missing]
-function readFollows(
-  connection: Writer,
-): Pick<AppStore, 'missingFollows' | 'followedParams' | 'checkedParams' | 'requiredParams'> {
+function readFollows(connection: Writer) {
   const missing = connection.prepare<MappingRow>(
     `SELECT ${mappingColumns} FROM ${joined}
      WHERE ${followedColumn('name')} IS NULL AND EXISTS (SELECT 1 FROM grove_membership)
@@ -193,14 +164,15 @@ function readFollows(
 }
 
 // g[impl actuation.same-transaction] g[impl actuation.touched-only]
-function changedSide(connection: Writer): Pick<MappingsTable, 'markChanged'> {
+function changedSide(connection: Writer) {
   const any = connection.prepare('SELECT 1 FROM grove_param_mappings LIMIT 1');
   const mark = connection.prepare(
     `UPDATE grove_mapping_progress SET pending_seq = ? WHERE (app_name, app_param_name) IN
        (SELECT app_name, app_param_name FROM grove_param_mappings WHERE grove_param_name = ?)`,
   );
   return {
-    markChanged: (names, seq) => {
+    /** Part of a payload's transaction: mappings of these grove params wait for the change numbered `seq`. */
+    markChanged: (names: readonly string[], seq: number) => {
       if (names.length === 0 || any.get() === undefined) return;
       for (const name of names) mark.run(seq, name);
     },

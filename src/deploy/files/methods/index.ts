@@ -108,5 +108,5 @@ function refuseUnlessLeader(call: DeployCaller): Refused | null {
   if (!current.ok) return current;
   const { leader_fp } = current.value;
   if (leader_fp === call.node.ownFingerprint) return null;
-  return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', leader_fp).reason) };
+  return namingTheLeader(call, refusalOf('not-leader', leader_fp));
 }

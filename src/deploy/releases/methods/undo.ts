@@ -33,7 +33,7 @@ import type { DeployCaller, DeployNode, DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { editGroups } from '../../rollouts/methods/publish/groups.ts';
 import type { undoParams } from '../../rollouts/methods/publish/params.ts';
-import { publishChange } from '../../rollouts/methods/publish/publish.ts';
+import { publishChange, withNotes } from '../../rollouts/methods/publish/publish.ts';
 import { renameGroup } from '../../rollouts/methods/publish/rename-group.ts';
 import type { Published, Undone } from '../../rollouts/methods/publish/results.ts';
 import { effectReader } from '../../rollouts/methods/version-effects.ts';
@@ -64,11 +64,7 @@ export async function undoVersion(
   const current = versionOf(node);
   if (!current.ok) return current;
   const { leader_fp } = current.value;
-  if (leader_fp !== node.ownFingerprint)
-    return {
-      ok: false,
-      reason: namingTheLeader(call, refusalOf('not-leader', leader_fp).reason),
-    };
+  if (leader_fp !== node.ownFingerprint) return namingTheLeader(call, refusalOf('not-leader', leader_fp));
   const seq = await meantVersion(node, current.value, request);
   if (!seq.ok) return seq;
   // Publishes only on top of the compared version, so that a simultaneous change is not half undone.
@@ -262,11 +258,7 @@ async function undoSettings(call: DeployCaller, versions: ThreeVersions, options
     planned,
     isEmpty ? { ...options, dry_run: true } : options,
   );
-  if (!published.ok || left.length === 0) return published;
-  return {
-    ok: true,
-    value: { ...published.value, notes: [...(published.value.notes ?? []), `Not taken back: ${later}.`] },
-  };
+  return withNotes(published, left.length === 0 ? [] : [`Not taken back: ${later}.`]);
 }
 
 /**

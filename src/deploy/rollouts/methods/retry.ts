@@ -23,17 +23,14 @@ import { someOf } from './publish/change-effects.ts';
 import { type PublishOptions, withNotes } from './publish/publish.ts';
 import type { Published, Restarted, Resumed, Retried } from './publish/results.ts';
 
+type RetryRequest = ChangeOptions & { readonly app?: string | undefined; readonly on?: string | undefined };
 type AppRequest = ChangeOptions & { readonly app: string; readonly on: string };
 
 // i[impl settings.retry]
 /** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
 export async function retryApps(
   call: DeployCaller,
-  {
-    app,
-    on,
-    ...options
-  }: ChangeOptions & { readonly app?: string | undefined; readonly on?: string | undefined },
+  { app, on, ...options }: RetryRequest,
 ): Promise<Result<Retried, Refusal>> {
   const current = versionOf(call.node);
   if (!current.ok) return current;
@@ -59,7 +56,7 @@ export async function restartApp(
   if (!level.ok) return level;
   const scope = { app, ...level.value, restart: true as const };
   const members = await restartedMembers(call.node, scope);
-  if (!members.ok) return { ok: false, reason: namingTheLeader(call, members.reason) };
+  if (!members.ok) return namingTheLeader(call, members);
   const { skipped, off = [] } = members.value;
   const published = await publishForApp(call, { app, on }, scope, members.value, options);
   if (!published.ok) return published;
@@ -75,10 +72,7 @@ export async function restartApp(
     ),
   );
   const restart = { text: describeRetry(scope, current.value), ...members.value };
-  return {
-    ok: true,
-    value: { seq: published.value.seq, changes: [], restart, ...(notes.length > 0 && { notes }) },
-  };
+  return answer(published.value, { restart }, notes);
 }
 
 // i[impl settings.resume]
@@ -93,7 +87,7 @@ export async function resumeApp(
   if (!level.ok) return level;
   const scope = { app, ...level.value, resume: true as const };
   const found = await resumedMembers(call.node, scope);
-  if (!found.ok) return { ok: false, reason: namingTheLeader(call, found.reason) };
+  if (!found.ok) return namingTheLeader(call, found);
   const { clocks, ...members } = found.value;
   const published = await publishForApp(
     call,
@@ -113,10 +107,7 @@ export async function resumeApp(
     ...sentence(members.off ?? [], (labels) => `The hold ends when the member is back: ${labels}.`),
   ];
   const resume = { text: describeRetry(scope, current.value), ...members };
-  return {
-    ok: true,
-    value: { seq: published.value.seq, changes: [], resume, ...(notes.length > 0 && { notes }) },
-  };
+  return answer(published.value, { resume }, notes);
 }
 
 /** `named`: the app and the place, as the operator gave them. */
@@ -130,14 +121,8 @@ async function publishForApp(
   const isUnknown = asked.length + skipped.length + unable.length === 0;
   const unknown =
     isUnknown && ((await unknownApp(call, named.app)) ?? { ...named, hint: 'see `apps fleet`' });
-  return change(
-    call,
-    { kind: 'retry', scope },
-    options,
-    numbered,
-    [],
-    [unknown ? guarded('unknown-app', unknown) : null],
-  );
+  const objections = unknown ? [guarded('unknown-app', unknown)] : [];
+  return change(call, { kind: 'retry', scope }, options, numbered, [], objections);
 }
 
 /** For a request that only reads, and so has no guard to accept. */
@@ -173,21 +158,21 @@ export async function retryValue(
   options: PublishOptions,
 ): Promise<Result<Published, Refusal>> {
   const { name, on } = place;
-  const answer = { ok: true, value: set } as const;
+  const ofSet = { ok: true, value: set } as const;
   const isUnchanged = set.changes.length === 0;
-  if (!isUnchanged && !(set.seq > current.seq && isOnOtherLevel(place, current))) return answer;
+  if (!isUnchanged && !(set.seq > current.seq && isOnOtherLevel(place, current))) return ofSet;
   const scope = { param: name, ...(on !== undefined && { on }) };
   const members = await retriedMembers(call.node, scope, current);
   const { failing } = members;
   // A hold may have ended since the member's report, so the member decides.
   if (failing.length + members.held.length === 0 || options.dry_run === true) {
     const preview = sentence(failing, (labels) => `Would be asked to try this value again: ${labels}.`);
-    return withNotes(answer, [...preview, ...obstacleNotes(members)]);
+    return withNotes(ofSet, [...preview, ...obstacleNotes(members)]);
   }
   if (isUnchanged) return publishRetry(call, current, scope, members, options);
   // `expect_seq` and `request_id` were for the version of the `set`.
   const retried = await publishRetry(call, current, scope, members, { accept: options.accept });
-  if (!retried.ok) return withNotes(answer, [`No member was asked to try again: ${retried.reason.message}.`]);
+  if (!retried.ok) return withNotes(ofSet, [`No member was asked to try again: ${retried.reason.message}.`]);
   const { seq, retry, notes = [] } = retried.value;
   return withNotes({ ok: true, value: { ...set, seq, retry } }, notes);
 }
@@ -207,12 +192,13 @@ async function publishRetry(
 ): Promise<Result<Retried, Refusal>> {
   const published = await change(call, { kind: 'retry', scope }, options, numbered, [], objections);
   if (!published.ok) return published;
-  const notes = obstacleNotes(members);
   const retry = { text: describeRetry(scope, current), ...members };
-  return {
-    ok: true,
-    value: { seq: published.value.seq, changes: [], retry, ...(notes.length > 0 && { notes }) },
-  };
+  return answer(published.value, { retry }, obstacleNotes(members));
+}
+
+/** A request changes no value. */
+function answer<Asked>({ seq }: { readonly seq: number }, asked: Asked, notes: readonly string[]) {
+  return { ok: true, value: { seq, changes: [], ...asked, ...(notes.length > 0 && { notes }) } } as const;
 }
 
 function obstacleNotes({ held, hurried = [] }: RetriedMembers): readonly string[] {

@@ -5,7 +5,15 @@ import type { ParsedBy } from '../../../operator/method.ts';
 import { entriesDown } from '../../../operator/read-history.ts';
 import { Names } from '../../../operator/settings/names.ts';
 import type { GroveStore } from '../../../ports/index.ts';
-import { memoized, payloadView, placeKey, placeOf, retryOf, usesApps } from '../../../protocol/index.ts';
+import {
+  memoized,
+  payloadView,
+  placeKey,
+  placeOf,
+  refuse,
+  retryOf,
+  usesApps,
+} from '../../../protocol/index.ts';
 import type { HistoryChange, Payload, Place, Refusal, Result } from '../../../protocol/types.ts';
 import { followedBy } from '../../apps/index.ts';
 import type { DeployNode, DeployView } from '../../method.ts';
@@ -33,15 +41,9 @@ export async function progressOf(
     verdictsOf(system, clock),
     newestUpTo(seq)?.payload,
   ];
-  if (payload === null || verdicts === null || system.membership?.role !== 'leader') {
-    const message = 'only the leader hears from every member: run this there';
-    return { ok: false, reason: { code: 'requirements_invalid', message } };
-  }
-  if (meant?.seq !== seq)
-    return {
-      ok: false,
-      reason: { code: 'not_found', message: `version ${seq} is not kept here: see \`history\`` },
-    };
+  if (payload === null || verdicts === null || system.membership?.role !== 'leader')
+    return refuse('requirements_invalid', 'only the leader hears from every member: run this there');
+  if (meant?.seq !== seq) return refuse('not_found', `version ${seq} is not kept here: see \`history\``);
   const after = newestUpTo(changedAt ?? seq)?.payload ?? meant;
   const retry = places === undefined ? retryOf(meant) : undefined;
   const before =

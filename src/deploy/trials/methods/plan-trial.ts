@@ -102,7 +102,7 @@ export function planTrial(
   if (current.leader_fp !== call.node.ownFingerprint) {
     // Only the leader has the reports. Another node can still preview a trial on named members.
     if (typeof first !== 'number') return settled({ ...change, tryOn: { ...plan, members: first } }, []);
-    return { ok: false, reason: namingTheLeader(call, refusalOf('not-leader', current.leader_fp).reason) };
+    return namingTheLeader(call, refusalOf('not-leader', current.leader_fp));
   }
   const wave = chooseFirstWave(call.node, current, after, first);
   const { untestedApps = [], awayApps = [], watched } = wave;

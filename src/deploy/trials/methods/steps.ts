@@ -27,7 +27,7 @@ export async function readTrial(
   { id }: { readonly id?: number | undefined } = {},
 ): Promise<Result<{ readonly trial: TrialStatus | null }, Refusal>> {
   const status = await trialStatusOf(call.node, id);
-  if (!status.ok) return { ok: false, reason: namingTheLeader(call, status.reason) };
+  if (!status.ok) return namingTheLeader(call, status);
   const trial = status.value;
   if (trial?.state !== 'aborted' || call.role === 'read') return { ok: true, value: { trial } };
   const outputs = outputsOfTrial(call.node, trial);

@@ -14,6 +14,7 @@ import {
   nextSteps,
   payloadView,
   refusalOf,
+  refuse,
   run,
   trialsOf,
   triedNames,
@@ -62,10 +63,7 @@ export async function trialStatusOf(
   const progress = runningTrialSummary(parts);
   if (progress === null) {
     const message = `not the leader: a trial of ${trialSubject(payload, trial)} is running, and only the leader knows how it stands`;
-    return {
-      ok: false,
-      reason: { code: 'requirements_invalid', message, details: { leader_fp, trial: trial.id } },
-    };
+    return refuse('requirements_invalid', message, { leader_fp, trial: trial.id });
   }
   const members = judgementOf(parts.system, parts.clock, parts.store.note(trialsNote))?.members ?? [];
   return { ok: true, value: { ...statusOf(parts, payload, trial, progress, members), ended_seq: null } };
