@@ -18,15 +18,10 @@ import type {
   VerdictReached,
 } from './app-events.ts';
 
-export interface AppContext {
-  readonly app: string;
-  readonly installed: boolean;
+export interface AppContext
+  extends Pick<AppSeed, 'app' | 'installed' | 'work' | 'installAgain' | 'leftovers'> {
   /** Attempts to apply the app's newest values, including those that failed before an operation began. */
   readonly attempts: number;
-  /** A grove param changed or a command has to run. */
-  readonly work: boolean;
-  /** An interrupted installation has to run again. */
-  readonly installAgain: boolean;
   /** The last operation failed and will be retried. */
   readonly failed: boolean;
   /** The operator's current request. It may still be waiting for a `prepare` that it cancelled to exit. */
@@ -39,7 +34,6 @@ export interface AppContext {
   readonly waitMs: number | null;
   /** The probation's verdict, until it is stored. */
   readonly verdict: ProbationVerdict | null;
-  readonly leftovers: readonly string[];
   /** The newest payload number seen for each param that follows a grove param. */
   readonly heard: { readonly [appParam: string]: number };
 }

@@ -63,10 +63,8 @@ export const releasesMethods = {
     run: async (call, request) => {
       const done = await rollBack(call, request);
       if (!done.ok) return done;
-      return {
-        ok: true,
-        value: { ...done.value, changes: done.value.changes.map((one) => withChangedFiles(call, one)) },
-      };
+      const changes = done.value.changes.map((one) => withChangedFiles(call, one));
+      return { ok: true, value: { ...done.value, changes } };
     },
   }),
 };

@@ -148,10 +148,9 @@ const windowsOfAll = memoized((known: ReturnType<typeof knownReports>['known']) 
   ...new Set([...known].flatMap(([, heard]) => windowParamsOf(heard.report))),
 ]);
 
-/** The params that the apps of this member, or of any, have as their window. */
-export function reportedWindows(parts: DeployView, fingerprint?: string): readonly string[] {
+/** The params that the apps of any member have as their window. */
+export function reportedWindows(parts: DeployView): readonly string[] {
   const { known } = knownReports(parts);
-  if (fingerprint !== undefined) return windowParamsOf(known.get(fingerprint)?.report);
   // The leader's own report may be a moment behind a new app.
   return [...windowsOfAll(known), ...parts.store.apps.windowParams().map(({ param }) => param)];
 }

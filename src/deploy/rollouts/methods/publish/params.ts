@@ -36,6 +36,8 @@ const tryOptions = {
   waves: z.array(waveSchema).max(wavesMax).optional(),
 };
 
+const previewOptions = { dry_run: z.boolean().optional(), ...changeOptions };
+
 export const settingsOptions = { dry_run: z.boolean().optional(), ...tryOptions, ...changeOptions };
 
 const placeShape = () => ({ name: paramNameSchema, on: nameSchema.optional() });
@@ -79,12 +81,7 @@ export type UnsetRequest = z.infer<ReturnType<typeof unsetParams>>;
 export type SettingsRequest = z.infer<ReturnType<typeof applyParams>>;
 
 export const groupParams = () =>
-  z.strictObject({
-    group: labelSchema,
-    members: z.array(nameSchema).max(applyChangesMax).optional(),
-    dry_run: z.boolean().optional(),
-    ...changeOptions,
-  });
+  z.strictObject({ group: labelSchema, members: listOf(nameSchema).optional(), ...previewOptions });
 
 export type GroupRequest = z.infer<ReturnType<typeof groupParams>>;
 
@@ -93,17 +90,11 @@ export const moveParams = () =>
     from: labelSchema,
     to: labelSchema,
     members: z.array(nameSchema).min(1).max(applyChangesMax),
-    dry_run: z.boolean().optional(),
-    ...changeOptions,
+    ...previewOptions,
   });
 
 export const renameGroupParams = () =>
-  z.strictObject({
-    group: labelSchema,
-    name: labelSchema,
-    dry_run: z.boolean().optional(),
-    ...changeOptions,
-  });
+  z.strictObject({ group: labelSchema, name: labelSchema, ...previewOptions });
 
 export const revertParams = () =>
   z.strictObject({
