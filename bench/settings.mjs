@@ -126,6 +126,10 @@ export const long = {
     versions: 60,
     publishes: 1_000,
     notifierSeconds: 125,
+    groves: [
+      { sites: 3, params: 10, secrets: 2, versions: 10 },
+      { sites: 300, params: 800, secrets: 50, versions: 200 },
+    ],
   },
   waiting: { rounds: 3, sites: 150, seconds: 20 },
   shortcuts: { members: 2_000, rounds: 200 },
@@ -236,6 +240,7 @@ export const quick = {
     versions: 12,
     publishes: 50,
     notifierSeconds: 25,
+    groves: [{ sites: 3, params: 10, secrets: 2, versions: 10 }],
   },
   inspector: {
     ...long.inspector,

@@ -1,0 +1,160 @@
+/** Runs each command on a copy of a grove. Times are processor times in milliseconds. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { released } from '../../lib/builds.mjs';
+import { figure } from '../../lib/report.mjs';
+import { sleep } from '../../lib/time.mjs';
+import { startLinked } from '../daily/fleet.mjs';
+import { Machine } from '../daily/machine.mjs';
+import { until } from '../leaders.mjs';
+import { meetConflict, openView, views } from './page.mjs';
+
+const idleMs = 10_000;
+const pollMs = 8_000;
+
+/** Returns the time of each row by its name. The release lacks the rows of commands that are newer. */
+export async function measureCommands(fleet, repeats, log) {
+  const times = {};
+  /** `work` may resolve with the result of a command, whose time is added to that of `nodes`. */
+  const timed = async (name, work, { nodes = [fleet.leader], rounds = repeats } = {}) => {
+    const usedMs = () => nodes.reduce((sum, node) => sum + (node.daemon === null ? 0 : node.usedMs), 0);
+    let spentMs = -usedMs();
+    for (let round = 0; round < rounds; round += 1) spentMs += (await work(round))?.commandMs ?? 0;
+    await Promise.all(nodes.map((node) => node.rest()));
+    times[name] = (spentMs + usedMs()) / rounds;
+    log(`scale: ${name}: ${figure(times[name])} ms`);
+  };
+  const run = { ...fleet, timed, isNew: fleet.build !== released };
+  for (const measure of [firstLooks, changes, tables, programs, trial, recovery]) await measure(run);
+  return times;
+}
+
+const once = { rounds: 1 };
+const seqOf = async (leader) => (await leader.ask('/grove/status')).current_seq;
+
+async function firstLooks({ leader, member, timed, isNew }) {
+  await startLinked({ leader, member }, ['--inspect', '127.0.0.1:0']);
+  await timed('the first `trial` after a start', () => leader.ctl('trial'), once);
+  for (const [name, view] of Object.entries(views))
+    await timed(`the page: the first view of ${name}`, () => openView(leader, view), once);
+  await timed('`status`', () => leader.ctl('status'));
+  await timed('`members`', () => leader.ctl('members'));
+  if (isNew) await timed('`members --machines`', () => leader.ctl('members', '--machines'));
+}
+
+async function changes({ leader, member, paramsFile, timed, isNew }) {
+  const before = await seqOf(leader);
+  const set = (...words) => leader.ctl('set', ...words);
+  await timed('`set`', (round) => set('note', `set ${round}`));
+  await timed('`set` of a value that an app follows', (round) =>
+    set('ntp-server', `ntp-${round}.example.org`),
+  );
+  await timed('`set --on`', (round) => set('site-name', `set-${round}.example.org`, '--on', 'site-1'));
+  await timed('the page: a conflict', () => meetConflict(leader, before));
+  const last = await seqOf(leader);
+  await timed('`undo`', (round) => leader.ctl('undo', `${last + round}`));
+  const backAndForth = (round) => `${round % 2 === 0 ? before : last}`;
+  await timed('`revert`', (round) => leader.ctl('revert', backAndForth(round)));
+  if (isNew)
+    await timed('`revert --on`', (round) => leader.ctl('revert', backAndForth(round + 1), '--on', 'site-1'));
+  await timed('`apply`', (round) => {
+    const text = readFileSync(paramsFile, 'utf8');
+    writeFileSync(paramsFile, text.replace(/site-name: .*/, `site-name: applied-${round}.example.org`));
+    return leader.ctl('apply', paramsFile);
+  });
+  await timed('`apply --prune --dry-run`', () => leader.ctl('apply', paramsFile, '--prune', '--dry-run'));
+  await timed('`unset --dry-run` of a value that an app follows', () =>
+    leader.ctl('unset', 'ntp-server', '--dry-run'),
+  );
+  if (isNew)
+    await timed('`apps resume --on`', async () => {
+      await member.ctl('apps', 'hold', 'chrony');
+      return leader.ctl('apps', 'resume', 'chrony', '--on', 'site-1');
+    });
+}
+
+async function tables({ leader, place, timed, isNew }) {
+  const apply = (round, members) => {
+    const file = join(place, 'table.yaml');
+    writeFileSync(file, `set: {note: table ${round}}\nmembers: ${members}\n`);
+    return leader.ctl('apply', file);
+  };
+  await apply('first', 'sites.csv');
+  await leader.rest();
+  await timed('`apply` of a table', (round) => apply(round, 'sites.csv'));
+  if (isNew)
+    await timed('`apply` of a table with YAML', (round) =>
+      apply(round, '[sites.csv, {site-1: {set: {tills: [{name: front}]}}}]'),
+    );
+}
+
+/** A program takes the place of the member's daemon. */
+async function programs({ leader, member, timed, isNew }) {
+  const nodes = [member];
+  for (const way of isNew ? ['watch', 'config'] : ['watch']) {
+    await member.stop();
+    await timed(`\`node.${way}\`: a start`, () => member.startProgram(way), { nodes, ...once });
+    await until(
+      'the program is linked',
+      async () => (await leader.ask('/grove/status')).connected_peers === 1,
+    );
+    await member.rest();
+    await timed(
+      `\`node.${way}\`: a change, in the program`,
+      async (round) => void (await leader.ctl('set', 'note', `${way} ${round}`)),
+      { nodes },
+    );
+  }
+  await Promise.all([leader.stop(), member.stop()]);
+  await startLinked({ leader, member });
+}
+
+async function trial({ leader, timed }) {
+  const idle = () => sleep(idleMs);
+  await timed(`${idleMs / 1_000} s without a trial`, idle, once);
+  const words = ['ntp-server', 'tried.example.org', '--try-on', 'site-1', '--bake', '1h'];
+  await timed('the first `set --try-on`', () => leader.ctl('set', ...words), once);
+  await timed(`${idleMs / 1_000} s of a running trial`, idle, once);
+  await timed('`trial` while it runs', () => leader.ctl('trial'));
+  await timed('`set` beside a trial', (round) => leader.ctl('set', 'note', `beside ${round}`));
+  await timed('`trial abort`', () => leader.ctl('trial', 'abort'), once);
+}
+
+async function recovery({ leader, member, place, build, timed }) {
+  await timed('`revoke`', () => leader.ctl('revoke', 'site-2', '--accept=last-hub'), once);
+  const file = join(place, 'leader.backup');
+  await timed('`backup`', () => leader.ctl('backup', file), once);
+  await leader.ctl('standby', 'add', 'site-1');
+  await Promise.all([leader.rest(), member.rest()]);
+  const both = { nodes: [leader, member], ...once };
+  const handOver = async () => {
+    const command = await leader.ctl('hand-over', 'site-1');
+    await untilLeads(member, leader);
+    return command;
+  };
+  await timed('`hand-over`, with both nodes', handOver, both);
+  await member.stop();
+  await leader.rest();
+  const takeOver = async () => {
+    const command = await leader.ctl('take-over', '--yes');
+    await untilLeads(leader, leader);
+    return command;
+  };
+  await timed('`take-over`', takeOver, once);
+  await leader.stop();
+  const restored = new Machine(join(place, 'restored'), build);
+  try {
+    await timed('`restore`', () => restored.ctl('restore', file), { nodes: [], ...once });
+    await timed('the first start after it', () => restored.start(), { nodes: [restored], ...once });
+  } finally {
+    await restored.stop();
+  }
+}
+
+/** A new leader may first wait half a minute for members. The witness is seldom asked, because each answer adds to its time. */
+async function untilLeads({ fingerprint }, witness) {
+  await until('the new leader leads', async () => {
+    await sleep(pollMs);
+    return (await witness.ask('/grove/status')).leader_fp === fingerprint;
+  });
+}
