@@ -3,18 +3,9 @@
  * under a spare name. Without that file a full disk delays `oi.address`, but the node still runs.
  */
 
-import {
-  closeSync,
-  constants,
-  existsSync,
-  ftruncateSync,
-  openSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { constants, existsSync, ftruncateSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isCode, isDiskFull, replaceFileDurably } from '../files/index.ts';
+import { isCode, isDiskFull, replaceFileDurably, withOpenFile } from '../files/index.ts';
 import { addressFileName, type Problem } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { errorText, problemOf } from '../protocol/index.ts';
@@ -94,13 +85,10 @@ function replaceOrReuse(path: string, spare: string, bytes: Buffer): void {
     // A killed node did not rename its file to the spare name.
     if (isDiskFull(error) && existsSync(path)) renameSync(path, spare);
     if (!isDiskFull(error) || !existsSync(spare)) throw error;
-    const file = openSync(spare, constants.O_WRONLY | constants.O_NOFOLLOW);
-    try {
+    withOpenFile(spare, constants.O_WRONLY | constants.O_NOFOLLOW, (file) => {
       writeFileSync(file, bytes);
       ftruncateSync(file, bytes.length);
-    } finally {
-      closeSync(file);
-    }
+    });
     renameSync(spare, path);
   }
 }

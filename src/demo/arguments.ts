@@ -23,6 +23,8 @@ type ParsedArguments =
   /** An invalid command line, with the correct usage. */
   | { readonly kind: 'wrong'; readonly text: string };
 
+type Given = { once?: true; json?: true; keep?: true; dir?: string; publishes: number; timeout: number };
+
 const publishesMax = 10_000;
 const stepSecondsMax = 3_600;
 
@@ -37,23 +39,16 @@ export function parseArguments(argv: readonly string[]): ParsedArguments {
     if (error instanceof CommanderError) return { kind: error.exitCode === 0 ? 'help' : 'wrong', text };
     throw error;
   }
-  const given = command.opts<{
-    once?: true;
-    json?: true;
-    keep?: true;
-    dir?: string;
-    publishes: number;
-    timeout: number;
-  }>();
+  const { once = false, json = false, keep = false, dir = null, publishes, timeout } = command.opts<Given>();
   return {
     kind: 'run',
     options: {
-      once: given.once === true,
-      json: given.json === true,
-      keep: given.keep === true || given.dir !== undefined,
-      directory: given.dir ?? null,
-      publishes: given.publishes,
-      stepMsMax: given.timeout * 1_000,
+      once,
+      json,
+      keep: keep || dir !== null,
+      directory: dir,
+      publishes,
+      stepMsMax: timeout * 1_000,
     },
   };
 }

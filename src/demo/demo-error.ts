@@ -2,19 +2,16 @@
 
 /** A step of the demo failed on this machine. The message is for the user. */
 export class DemoError extends Error {
-  constructor(message: string, options?: ErrorOptions) {
-    super(message, options);
-    this.name = 'DemoError';
-  }
+  override readonly name = 'DemoError';
 }
 
 /** The person, or the system, asked for the end. */
 export class Interrupted extends Error {
+  override readonly name = 'Interrupted';
   readonly exitCode: number;
 
   constructor(exitCode: number) {
     super('interrupted');
-    this.name = 'Interrupted';
     this.exitCode = exitCode;
   }
 }

@@ -1,4 +1,5 @@
 /** Follows the events of one node and records when each applied version was reported. */
+import { EventEmitter, once } from 'node:events';
 import {
   connectOperator,
   type EventLine,
@@ -37,11 +38,6 @@ export interface EventWatch {
   close(): Promise<void>;
 }
 
-interface Waiter {
-  isOver(): boolean;
-  resolve(): void;
-}
-
 /** Reads the stored and the new events of the node after `since`. Throws `OperatorError`. */
 export async function watchEvents(
   dataDir: string,
@@ -55,7 +51,7 @@ export async function watchEvents(
   let lastId = since;
   let appliedSeq = 0;
   const greeted = new Set<string>();
-  let waiters: readonly Waiter[] = [];
+  const events = new EventEmitter();
 
   function read(event: EventLine): void {
     const { type, id, seq, fp, params_changed: changed } = event;
@@ -67,16 +63,11 @@ export async function watchEvents(
     }
     if (type === 'grove.param-applied' && typeof seq === 'number') appliedSeq = Math.max(appliedSeq, seq);
     if (type === 'grove.peer-connected' && typeof fp === 'string') greeted.add(fp);
-    const over = waiters.filter((waiter) => waiter.isOver());
-    waiters = waiters.filter((waiter) => !over.includes(waiter));
-    for (const waiter of over) waiter.resolve();
+    events.emit('read');
   }
 
-  function until(isOver: () => boolean): Promise<void> {
-    if (isOver()) return Promise.resolve();
-    return new Promise((resolve) => {
-      waiters = [...waiters, { isOver, resolve }];
-    });
+  async function until(isOver: () => boolean): Promise<void> {
+    while (!isOver()) await once(events, 'read');
   }
 
   const subscribed = await client.subscribe(since, read);

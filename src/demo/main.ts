@@ -3,6 +3,7 @@
  * Every exit stops the nodes and removes the directory.
  */
 
+import { once } from 'node:events';
 import { isError } from '../protocol/index.ts';
 import { columnsDefault } from '../text/index.ts';
 import { type DemoOptions, parseArguments } from './arguments.ts';
@@ -14,7 +15,7 @@ import { invitationLines, writeCtlScript } from './invitation.ts';
 import { createLiveWatch } from './live-watch.ts';
 import { killAllNodes } from './node-process.ts';
 import { deployOwnApp } from './own-app.ts';
-import { createReport, type Report, silentReport } from './report.ts';
+import { createReport, type Report } from './report.ts';
 import { checkConverged, failureJson, nodeCount, successJson } from './result.ts';
 import { Scenes } from './scenes.ts';
 import { tellStory } from './story.ts';
@@ -45,7 +46,8 @@ async function runDemo(options: DemoOptions): Promise<number> {
   const over = new AbortController();
   watchForInterruption((reason) => over.abort(reason));
   const columns = process.stdout.isTTY ? process.stdout.columns || columnsDefault : undefined;
-  const report = options.json ? silentReport : createReport({ write, colours: wantsColours(), columns });
+  // `--json` shows nothing of the story.
+  const report = createReport({ write: options.json ? () => {} : write, colours: wantsColours(), columns });
   const { cast, nodes, live, scenes } = makeNodes(options, directory, report, over);
   let isStoryOver = false;
   try {
@@ -109,12 +111,10 @@ async function servePages({ leader, second }: Cast): Promise<readonly [string, s
 }
 
 /** Resolves with 0 when the user ends the demo; throws when a node dies. */
-function untilOver(signal: AbortSignal): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const end = (): void => (signal.reason instanceof Interrupted ? resolve(0) : reject(signal.reason));
-    signal.addEventListener('abort', end);
-    if (signal.aborted) end();
-  });
+async function untilOver(signal: AbortSignal): Promise<number> {
+  if (!signal.aborted) await once(signal, 'abort');
+  if (signal.reason instanceof Interrupted) return 0;
+  throw signal.reason;
 }
 
 /** Mistakes of the demo's own are shown with where they happened. */

@@ -108,19 +108,6 @@ export function createReport({ write, colours, columns }: ReportOptions): Report
   };
 }
 
-/** What `--json` shows of the story: nothing. */
-export const silentReport: Report = {
-  cast: () => {},
-  why: () => {},
-  command: () => {},
-  told: () => {},
-  aborted: () => {},
-  publishes: () => {},
-  agreed: () => {},
-  invitation: () => {},
-  seen: () => {},
-};
-
 function spreadText({ min, p50, max }: Spread): string {
   const [fastest, median, slowest] = [min, p50, max].map((value) => milliseconds(value).trim());
   return `fastest ${fastest}, median ${median}, slowest ${slowest}`;

@@ -1,10 +1,12 @@
 /** Files of people: their paths as typed, and their text. */
-import { closeSync, openSync, readSync } from 'node:fs';
+
+import { readSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { decodeText } from '../text/index.ts';
 import { isCode } from './durable-file.ts';
 import { fileReason } from './file-reason.ts';
+import { withOpenFile } from './open-file.ts';
 
 // i[impl text.home]
 /** Expands `~` and `~/…`, which shells leave alone in `--data-dir=~/grove` and in config files. */
@@ -37,8 +39,7 @@ const firstReadBytes = 4_096;
 
 /** Reads at most `bytesMax` bytes: devices and pipes report no size and may never end. */
 export function readBytesUpTo(path: string, bytesMax: number): Uint8Array {
-  const file = openSync(path, 'r');
-  try {
+  return withOpenFile(path, 'r', (file) => {
     let bytes = Buffer.alloc(Math.min(bytesMax, firstReadBytes));
     let length = 0;
     while (length < bytesMax) {
@@ -48,9 +49,7 @@ export function readBytesUpTo(path: string, bytesMax: number): Uint8Array {
       length += read;
     }
     return bytes.subarray(0, length);
-  } finally {
-    closeSync(file);
-  }
+  });
 }
 
 // i[impl text.file-bounds]

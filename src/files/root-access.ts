@@ -6,18 +6,11 @@
  * appear between the look and the use, and SQLite opens its files by name. So root takes the rights of the directory's owner while it works
  * there. Elsewhere it checks the path and then the file that it has opened. For other users than root, nothing here refuses anything.
  */
-import {
-  closeSync,
-  constants,
-  existsSync,
-  lstatSync,
-  openSync,
-  readdirSync,
-  readlinkSync,
-  type Stats,
-} from 'node:fs';
+
+import { constants, existsSync, lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isCode } from './durable-file.ts';
+import { withOpenFile } from './open-file.ts';
 
 /** As many as Linux follows. */
 const linksMax = 40;
@@ -108,14 +101,11 @@ export function safePath(path: string): string {
 export function withSafePath<Result>(path: string, use: (path: string) => Result): Result {
   const safe = safePath(path);
   if (!isRoot() || !existsSync('/proc/self/fd')) return use(safe);
-  const file = openSync(safe, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  try {
+  return withOpenFile(safe, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK, (file) => {
     const opened = `/proc/self/fd/${file}`;
     if (readlinkSync(opened) !== safe) throw new UnsafeLinkError(path);
     return use(opened);
-  } finally {
-    closeSync(file);
-  }
+  });
 }
 
 /** Before root runs a node, which keeps root's rights: checks every link in its data directory. Throws `UnsafeLinkError`. */

@@ -6,7 +6,7 @@ export const reasonCharactersMax = 256;
 /** Bytes of a reason we send: it has to fit a small packet. */
 const reasonBytesMax = 512;
 
-const tlsAlertStart = 0x100;
+export const tlsAlertStart = 0x100;
 const tlsAlertEnd = 0x1ff;
 const notOfferedAlert = 120;
 /** The transport's own refusal of a connection (RFC 9000, section 20.1). */

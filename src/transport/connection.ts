@@ -135,7 +135,7 @@ export class CarriedConnection implements Connection {
 
   openStream(kind: Stream['kind']): Stream | null {
     if (this.#phase !== 'open' || this.#wire === null) return null;
-    return this.#streams?.open(this.#wire, kind) ?? null;
+    return this.#streams?.open(this.#wire.streams, kind) ?? null;
   }
 
   onStream(handler: (stream: Stream) => void): void {
@@ -183,7 +183,7 @@ export class CarriedConnection implements Connection {
       direction,
       peerStreamsMax: streamsMax,
       bufferedBytesMax: limits.streamBufferedBytesMax,
-      wire: () => this.#wire,
+      wire: () => this.#wire?.streams ?? null,
       wake: () => this.#wake(),
       sendPackets: (when) => this.#send(when),
       refused: () => this.#options.streamRefused(),
@@ -265,7 +265,7 @@ export class CarriedConnection implements Connection {
     }
     if (this.#phase === 'handshaking') this.#lookAtHandshake(wire);
     if (this.#wire === null) return;
-    if (this.#phase === 'open' || this.#phase === 'flushing') this.#streams?.attend(wire);
+    if (this.#phase === 'open' || this.#phase === 'flushing') this.#streams?.attend(wire.streams);
     this.#lookAtWear();
     if (wire.dropsLongPackets === true) this.closeNow(closeCodes.ok, longPacketsReason);
     if (this.#wire === null) return;

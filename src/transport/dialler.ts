@@ -12,13 +12,8 @@ import type { EndpointCore } from './endpoint-core.ts';
 import { chooseSource, type ListenAddress } from './listen-address.ts';
 import { NarrowPaths } from './narrow-paths.ts';
 import { type HostPort, parseHostPort } from './tcp/proxy-tunnel.ts';
-import type { CarrierName, Connection, DialTarget } from './types.ts';
+import type { CarrierName, DialHandler, DialTarget } from './types.ts';
 import type { Wire } from './wire.ts';
-
-interface DialCallbacks {
-  connected(connection: Connection): void;
-  failed(failure: DialFailure): void;
-}
 
 type Handshake = Pick<WireTarget, 'alpn' | 'isUnpinned' | 'unreachable'>;
 
@@ -77,7 +72,7 @@ export class Dialler {
   }
 
   /** Returns how to cancel. */
-  dial(target: DialTarget, callbacks: DialCallbacks): () => void {
+  dial(target: DialTarget, callbacks: DialHandler): () => void {
     const routes = this.#routesTo(target);
     if ('kind' in routes) {
       let isCancelled = false;

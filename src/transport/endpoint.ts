@@ -2,6 +2,7 @@
  * The node's one endpoint: the same addresses and ports on QUIC and on TCP, shared by every protocol and every dial. The
  * carriers bring connections, `Gate` lets them in, `Dialler` makes ours.
  */
+import { errorCode } from '../files/index.ts';
 import type { DialFailure } from '../ports/transport.ts';
 import { assert, closeCodes, isError } from '../protocol/index.ts';
 import type { Result } from '../protocol/types.ts';
@@ -11,13 +12,7 @@ import { EndpointCore } from './endpoint-core.ts';
 import { Gate } from './gate.ts';
 import type { Identity } from './identity.ts';
 import { resolveLimits, type TransportLimits } from './limits.ts';
-import {
-  errorCode,
-  isPortTaken,
-  type ListenAddress,
-  ListenError,
-  parseListenAddress,
-} from './listen-address.ts';
+import { isPortTaken, type ListenAddress, ListenError, parseListenAddress } from './listen-address.ts';
 import { silentLog, type TransportLog } from './log.ts';
 import { dialNamed } from './named-dial.ts';
 import { parseProxy, proxyRule } from './tcp/proxy-tunnel.ts';

@@ -6,7 +6,6 @@ import type { LinkClosed } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
 import type { CarriedConnection } from './connection.ts';
 import type { EndpointCore } from './endpoint-core.ts';
-import type { HandshakePlace } from './handshake-limits.ts';
 import type { Wire } from './wire.ts';
 
 const givesWay = { by: 'us', code: closeCodes.busy, reason: 'too many handshakes' } as const;
@@ -28,21 +27,27 @@ export class Gate {
   /** Begins the handshake of a stranger. `isProven`: it was seen to receive at that host. */
   begin(wire: Wire, host: string, isProven: boolean): void {
     const core = this.#core;
-    const place = core.handshakes.start(host, isProven, () => {
+    const release = core.handshakes.start(host, isProven, () => {
       core.refuse('handshakes_max');
       connection.discard(givesWay);
     });
-    const connection = core.connect({
+    const over = () => {
+      release();
+      this.#pending.delete(connection);
+    };
+    const connection: CarriedConnection = core.connect({
       direction: 'inbound',
       wire,
       handshakeTimeoutMs: core.limits.handshakeTimeoutMs,
-      established: (established, alpn, fingerprint) =>
-        this.#established(established, alpn, fingerprint, place),
+      established: (established, alpn, fingerprint) => {
+        over();
+        this.#established(established, alpn, fingerprint);
+      },
       failed: (end) => {
-        this.#handshakeOver(connection, place);
+        over();
         if (isRefusal(end)) core.refusals.note(connection, end);
       },
-      gone: () => this.#handshakeOver(connection, place),
+      gone: over,
     });
     this.#pending.add(connection);
   }
@@ -53,20 +58,9 @@ export class Gate {
       connection.closeNow(closeCodes.shuttingDown, 'the node stops');
   }
 
-  #handshakeOver(connection: CarriedConnection, place: HandshakePlace): void {
-    place.release();
-    this.#pending.delete(connection);
-  }
-
   // t[impl trust.live-set]
-  #established(
-    connection: CarriedConnection,
-    alpn: string,
-    fingerprint: string,
-    place: HandshakePlace,
-  ): void {
+  #established(connection: CarriedConnection, alpn: string, fingerprint: string): void {
     const { protocols } = this.#core;
-    this.#handshakeOver(connection, place);
     const judged = protocols.judge(alpn, fingerprint, connection.address);
     if ('refusal' in judged) {
       this.#core.refuse(judged.refusal.counter);

@@ -7,12 +7,9 @@ import type { TransportLimits } from './limits.ts';
 export type Admission = 'accept' | 'retry';
 
 /** One handshake in progress. */
-export interface HandshakePlace {
+interface Handshake {
   /** Gives the place back. Idempotent. */
   release(): void;
-}
-
-interface Handshake extends HandshakePlace {
   readonly group: string;
   readonly proven: boolean;
   /** Ends the handshake, because another one gets its place. */
@@ -50,9 +47,9 @@ export class HandshakeLimits {
   // t[impl limits.handshakes]
   /**
    * Reserves a place for a handshake. When none is free, the oldest handshake is dropped. Honest handshakes finish
-   * within two round trips, so a flood cannot block them, whichever protocol they request.
+   * within two round trips, so a flood cannot block them, whichever protocol they request. Returns its `release`.
    */
-  start(host: string, proven: boolean, evict: () => void): HandshakePlace {
+  start(host: string, proven: boolean, evict: () => void): () => void {
     const group = addressGroup(host);
     const counts = proven ? this.#proven : this.#unproven;
     if (proven && countOf(counts, group) >= this.#limits.handshakesPerProvenAddressMax) {
@@ -69,7 +66,7 @@ export class HandshakeLimits {
     };
     this.#handshakes.add(handshake);
     add(counts, group, 1);
-    return handshake;
+    return handshake.release;
   }
 
   #evictOldest(matches: (handshake: Handshake) => boolean): void {

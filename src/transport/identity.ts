@@ -3,7 +3,7 @@
  * certificate made from it in memory. The fingerprint is the SHA-256 of the key's SubjectPublicKeyInfo.
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
-import { existsSync, readFileSync, type Stats, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createFileDurably, hashOf, isCode, replaceFileDurably } from '../files/index.ts';
 import { selfSignedCertificate } from './certificate.ts';
@@ -80,7 +80,7 @@ function identityOf(privateKey: KeyObject): Identity {
 
 /** Null when there is no file. */
 function readKeyFile(path: string): KeyObject | null {
-  const stats = statOrNull(path);
+  const stats = readOrRefuse(path, () => statSync(path));
   if (stats === null) return null;
   if (!stats.isFile()) throw new IdentityError(`${path} is no file but should be a key: move it away`);
   const { mode, size } = stats;
@@ -90,7 +90,8 @@ function readKeyFile(path: string): KeyObject | null {
     throw new IdentityError(`${path} is open to other users (mode ${octal}): run chmod 600 ${path}`);
   }
   if (size > keyFileBytesMax) throw new DamagedKeyError(`${path} is not a PKCS#8 key (${size} bytes)`);
-  const bytes = readOrRefuse(path);
+  const bytes = readOrRefuse(path, () => readFileSync(path));
+  if (bytes === null) return null;
   let key: KeyObject;
   try {
     key = createPrivateKey({ key: plainPkcs8(bytes), format: 'der', type: 'pkcs8' });
@@ -176,23 +177,12 @@ function writeFingerprintFile(path: string, line: Uint8Array): void {
   }
 }
 
-function statOrNull(path: string): Stats | null {
+/** Null when there is no file. */
+function readOrRefuse<Read>(path: string, read: () => Read): Read | null {
   try {
-    return statSync(path);
-  } catch (error) {
-    if (isCode(error, 'ENOENT')) return null;
-    throw unreadable(path, error);
+    return read();
+  } catch (cause) {
+    if (isCode(cause, 'ENOENT')) return null;
+    throw new IdentityError(`cannot read ${path}: check its owner and permissions`, { cause });
   }
-}
-
-function readOrRefuse(path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw unreadable(path, error);
-  }
-}
-
-function unreadable(path: string, cause: unknown): IdentityError {
-  return new IdentityError(`cannot read ${path}: check its owner and permissions`, { cause });
 }

@@ -45,8 +45,6 @@ export function isPortTaken(error: unknown): boolean {
   return error instanceof ListenError && errorCode(error.cause) === 'EADDRINUSE';
 }
 
-export { errorCode };
-
 function bindHint(error: Error): string {
   const code = errorCode(error);
   if (code === 'EADDRINUSE') return 'another program uses this port; stop it or choose another port';

@@ -2,15 +2,13 @@
  * Logs refused connections with their reason. The number of lines in a minute is limited, because anybody can cause
  * refusals. The next minute's first line contains the number of omitted ones.
  */
+
 import type { LinkClosed } from '../ports/transport.ts';
 import type { TransportLog } from './log.ts';
+import type { Connection } from './types.ts';
 
-interface RefusedConnection {
-  readonly address: string;
-  /** Empty when the handshake ended before the protocol was known. */
-  readonly alpn: string;
-  readonly fingerprint: string;
-}
+/** `alpn` is empty when the handshake ended before the protocol was known. */
+type RefusedConnection = Pick<Connection, 'address' | 'alpn' | 'fingerprint'>;
 
 interface RefusalLogOptions {
   readonly log: TransportLog;

@@ -2,23 +2,17 @@
 import { closeCodes } from '../protocol/index.ts';
 import { CarriedStream, type StreamOwner } from './stream.ts';
 import type { Stream } from './types.ts';
-import type { StreamWire } from './wire.ts';
+import { type StreamWire, serverBit, unidirectionalBit } from './wire.ts';
 
-const serverBit = 1;
-const unidirectionalBit = 2;
 /** Bytes read from a wire at once; one buffer serves all streams. */
 const scratch = new Uint8Array(65_536);
 /** Ids of broken streams that a wire may still mention. */
 const brokenIdsMax = 256;
 
-interface StreamTableOptions {
+interface StreamTableOptions extends Omit<StreamOwner, 'reading' | 'forget'> {
   readonly direction: 'inbound' | 'outbound';
   /** Bidirectional streams the peer may have open. */
   readonly peerStreamsMax: number;
-  readonly bufferedBytesMax: number;
-  wire(): StreamWire | null;
-  wake(): void;
-  readonly sendPackets: StreamOwner['sendPackets'];
   /** The peer opened more streams than allowed, and one was reset. */
   refused(): void;
 }
@@ -42,12 +36,9 @@ export class StreamTable {
     this.#nextBidirectional = this.#localBit;
     this.#nextUnidirectional = this.#localBit | unidirectionalBit;
     this.#owner = {
-      wire: () => options.wire(),
-      wake: () => options.wake(),
-      sendPackets: options.sendPackets,
+      ...options,
       reading: () => this.#reading,
       forget: (stream, broken) => this.#forget(stream, broken),
-      bufferedBytesMax: options.bufferedBytesMax,
     };
   }
 

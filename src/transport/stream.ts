@@ -4,7 +4,7 @@
  */
 import { closeCodes } from '../protocol/index.ts';
 import type { Stream, StreamHandler } from './types.ts';
-import { StreamBroken, type StreamWire } from './wire.ts';
+import { StreamBroken, type StreamWire, unidirectionalBit } from './wire.ts';
 
 /** What a stream needs of its connection. */
 export interface StreamOwner {
@@ -48,7 +48,7 @@ export class CarriedStream implements Stream {
 
   constructor(id: number, local: boolean, owner: StreamOwner) {
     this.id = id;
-    this.kind = (id & 2) === 0 ? 'bidirectional' : 'unidirectional';
+    this.kind = (id & unidirectionalBit) === 0 ? 'bidirectional' : 'unidirectional';
     this.#owner = owner;
     const bidirectional = this.kind === 'bidirectional';
     this.#readOpen = bidirectional || !local;

@@ -8,8 +8,8 @@ interface Attended {
 }
 
 export class TurnQueue<Item extends Attended> {
-  #soon = new Set<Item>();
-  #afterReads = new Set<Item>();
+  readonly #soon = new Set<Item>();
+  readonly #afterReads = new Set<Item>();
   readonly #failed: (item: Item, error: unknown) => void;
 
   constructor(failed: (item: Item, error: unknown) => void) {
@@ -26,29 +26,20 @@ export class TurnQueue<Item extends Attended> {
   // t[impl flow.same-turn]
   /** Before the event loop goes on. */
   thisTurn(item: Item): void {
-    if (this.#soon.size === 0) queueMicrotask(() => this.#run(this.#takeSoon()));
+    if (this.#soon.size === 0) queueMicrotask(() => this.#run(this.#soon));
     this.#soon.add(item);
   }
 
   /** When the datagrams that are waiting in the socket have been read. */
   afterReads(item: Item): void {
-    if (this.#afterReads.size === 0) setImmediate(() => this.#run(this.#takeAfterReads()));
+    if (this.#afterReads.size === 0) setImmediate(() => this.#run(this.#afterReads));
     this.#afterReads.add(item);
   }
 
-  #takeSoon(): Set<Item> {
-    const items = this.#soon;
-    this.#soon = new Set();
-    return items;
-  }
-
-  #takeAfterReads(): Set<Item> {
-    const items = this.#afterReads;
-    this.#afterReads = new Set();
-    return items;
-  }
-
-  #run(items: ReadonlySet<Item>): void {
+  /** An item that is queued meanwhile waits for the next run. */
+  #run(queued: Set<Item>): void {
+    const items = [...queued];
+    queued.clear();
     for (const item of items) this.#attend(item);
   }
 

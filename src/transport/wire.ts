@@ -33,6 +33,9 @@ export class StreamBroken extends Error {
   override readonly name = 'StreamBroken';
 }
 
+export const serverBit = 1;
+export const unidirectionalBit = 2;
+
 /**
  * Streams have the ids of QUIC (RFC 9000, section 2.1): the lowest bit is set for the server's, the next one for those
  * with one direction.
@@ -63,7 +66,8 @@ export interface StreamWire {
   streamsLeft(kind: 'bidirectional' | 'unidirectional'): number;
 }
 
-export interface Wire extends StreamWire {
+export interface Wire {
+  readonly streams: StreamWire;
   readonly carrier: CarrierName;
   /** The peer's address as `ip:port` or `[ip]:port`, if possible one that can be dialled. */
   readonly address: string;
@@ -94,8 +98,8 @@ export interface Wire extends StreamWire {
   /** Milliseconds until `timeoutOver` has to be called; null for never. */
   timeoutMs(): number | null;
   timeoutOver(): void;
-  /** Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Null without datagrams. */
-  keepNextDatagram?(): (() => void) | null;
+  /** Keeps the next datagram. The returned function sends it again if data is still unacknowledged. Absent without datagrams. */
+  keepNextDatagram?(): () => void;
   /** Makes the peer answer. */
   askForLife(): void;
   /** Releases all resources without a message to the peer. */

@@ -125,12 +125,12 @@ describe('handshakes in progress', () => {
     expect(handshakes.judge('192.0.2.7', true)).toBe('accept');
     start('192.0.2.1', true, 'd');
     expect(evicted).toEqual(['b']);
-    const last = start('192.0.2.2', true, 'e');
+    const release = start('192.0.2.2', true, 'e');
     expect(evicted).toEqual(['b']);
     start('192.0.2.3', true, 'f');
     expect(evicted).toEqual(['b', 'a']);
-    last.release();
-    last.release();
+    release();
+    release();
     expect(handshakes.inProgress).toBe(3);
   });
 

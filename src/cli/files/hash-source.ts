@@ -4,17 +4,7 @@
  * Every member may read a source. So a pull request must not be able to reach the signer's other files: a link inside a source is read
  * as its text, and no name on the way to a source may be a link.
  */
-import {
-  closeSync,
-  constants,
-  existsSync,
-  lstatSync,
-  openSync,
-  readdirSync,
-  readlinkSync,
-  readSync,
-  statSync,
-} from 'node:fs';
+import { constants, existsSync, lstatSync, readdirSync, readlinkSync, readSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pathMatcher } from '../../deploy/apps/patterns/index.ts';
@@ -32,7 +22,7 @@ import {
   sourceFilesMax,
   sourcePathProblem,
 } from '../../deploy/rules.ts';
-import { fileReason, hashOf } from '../../files/index.ts';
+import { fileReason, hashOf, withOpenFile } from '../../files/index.ts';
 import { hasPrivateKey, keyCharactersMax, keyMarks } from '../../text/index.ts';
 
 export interface HashedSource {
@@ -215,12 +205,9 @@ function isDatabase(path: string, head: string): boolean {
 
 /** Fills `buffer` from a file of a source. */
 export function readInto(buffer: Buffer, path: string, offset: number): Buffer {
-  const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  try {
+  return withOpenFile(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK, (file) => {
     if (readSync(file, buffer, 0, buffer.length, offset) < buffer.length)
       throw new Error(`${path} changed while it was read`);
     return buffer;
-  } finally {
-    closeSync(file);
-  }
+  });
 }

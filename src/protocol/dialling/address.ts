@@ -44,6 +44,11 @@ export function formatAddress(address: Pick<Address, 'family' | 'ip' | 'port'>):
   return address.family === 4 ? `${address.ip}:${address.port}` : `[${address.ip}]:${address.port}`;
 }
 
+/** `host` is a name, or an IP address without brackets. */
+export function formatHostPort(host: string, port: number): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
 /** The canonical text of an address, or null when it is none. */
 export function normaliseAddress(text: string): string | null {
   const address = parseAddress(text);

@@ -2,8 +2,10 @@
  * Asks the system why the files of a database cannot be used, because SQLite's codes do not tell.
  * Only for a process that does not have the database open: closing a descriptor drops its locks.
  */
-import { accessSync, closeSync, constants, existsSync, openSync, readSync } from 'node:fs';
+
+import { accessSync, constants, existsSync, readSync } from 'node:fs';
 import { join } from 'node:path';
+import { withOpenFile } from '../../files/index.ts';
 import { databaseFiles, databaseName, logName } from '../database-files.ts';
 import { StoreError, wrapErrors } from '../store-error.ts';
 
@@ -27,12 +29,9 @@ export function readError(
 ): StoreError | null {
   const piece = Buffer.alloc(pieceBytes);
   return firstError(directory, names, (path) => {
-    const file = openSync(path, 'r');
-    try {
+    withOpenFile(path, 'r', (file) => {
       for (let at = 0, count = 1; count > 0; at += count) count = readSync(file, piece, 0, pieceBytes, at);
-    } finally {
-      closeSync(file);
-    }
+    });
   });
 }
 

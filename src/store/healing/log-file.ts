@@ -5,10 +5,10 @@
  * `reserve.wal`, under which the blocks outlive a stop. SQLite ignores whatever follows the last valid frame, and a whole log without a
  * valid header. All functions throw the errors of the file system.
  */
-import { closeSync, constants, linkSync, lstatSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { constants, linkSync, lstatSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isCode, readBytesUpTo } from '../../files/index.ts';
+import { isCode, readBytesUpTo, withOpenFile } from '../../files/index.ts';
 import { logName } from '../database-files.ts';
 
 export const spareLogName = 'reserve.wal';
@@ -73,12 +73,7 @@ export async function flushLog(directory: string): Promise<void> {
 }
 
 function writeZeros(path: string, flags: number, bytes: number): void {
-  const file = openSync(path, O_WRONLY | O_NOFOLLOW | flags);
-  try {
-    writeFileSync(file, Buffer.alloc(bytes));
-  } finally {
-    closeSync(file);
-  }
+  withOpenFile(path, O_WRONLY | O_NOFOLLOW | flags, (file) => writeFileSync(file, Buffer.alloc(bytes)));
 }
 
 function entryAt(path: string) {

@@ -163,7 +163,7 @@ export class QuicCarrier implements Carrier, UdpReceiver {
       local: localEnd(socket, remote),
       limits: this.#core.limits,
       timers: this.#core.timers,
-      ...(unreachable === undefined ? {} : { unreachable }),
+      unreachable,
       gone: () => {
         for (const id of ids) if (this.#routes.get(id) === wire) this.#routes.delete(id);
       },

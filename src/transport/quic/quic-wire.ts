@@ -1,21 +1,14 @@
 /** A connection's wire over QUIC: quiche does the work, and datagrams go in and out here. */
 import type { LinkClosed } from '../../ports/transport.ts';
-import { formatAddress } from '../../protocol/index.ts';
-import type { Result } from '../../protocol/types.ts';
-import { keyOfCertificate } from '../certificate.ts';
+import { errorText, formatHostPort } from '../../protocol/index.ts';
+import { keyOfHandshake } from '../certificate.ts';
 import { describeTransportError, printableReason } from '../close-reasons.ts';
 import type { TransportLimits } from '../limits.ts';
 import type { TransportTimers } from '../timers.ts';
-import { type ProvenKey, StreamBroken, type Wire, type WireEvents, type WirePeer } from '../wire.ts';
+import { StreamBroken, type StreamWire, type Wire, type WireEvents, type WirePeer } from '../wire.ts';
 import { Acknowledgement } from './acknowledgement.ts';
 import { LongDatagrams, probeBytes } from './long-datagrams.ts';
-import {
-  type NativeConnection,
-  type NativeHost,
-  type NativeReceiveInfo,
-  nativeErrorText,
-  quiche,
-} from './native.ts';
+import { type NativeConnection, type NativeHost, type NativeReceiveInfo, quiche } from './native.ts';
 import type { Remote, UdpSocket } from './udp-socket.ts';
 
 export interface QuicWireOptions {
@@ -27,7 +20,7 @@ export interface QuicWireOptions {
   readonly limits: TransportLimits;
   readonly timers: TransportTimers;
   /** Dials only: the system would not send to that address. */
-  readonly unreachable?: (code: string) => void;
+  readonly unreachable?: ((code: string) => void) | undefined;
   /** The connection has ended and its ids can be reused. */
   gone(): void;
 }
@@ -38,7 +31,8 @@ const packet = Buffer.alloc(65_535);
 /** Header, connection id, tag and the head of a stream frame. */
 const datagramOverheadBytes = 50;
 
-export class QuicWire implements Wire {
+export class QuicWire implements Wire, StreamWire {
+  readonly streams: StreamWire = this;
   readonly carrier = 'quic';
   readonly address: string;
   #options: QuicWireOptions;
@@ -60,8 +54,7 @@ export class QuicWire implements Wire {
 
   constructor(options: QuicWireOptions) {
     const { remote } = options;
-    const family = remote.host.includes(':') ? 6 : 4;
-    this.address = formatAddress({ family, ip: remote.host, port: remote.port });
+    this.address = formatHostPort(remote.host, remote.port);
     this.#options = options;
     this.#native = options.native;
     this.#heardAt = options.timers.monotonicMs();
@@ -149,7 +142,7 @@ export class QuicWire implements Wire {
     const native = this.#native;
     if (!native.isEstablished() || native.isDraining()) return null;
     const alpn = Buffer.from(native.applicationProto()).toString('latin1');
-    return { alpn, key: keyOf(native) };
+    return { alpn, key: keyOfHandshake(native.isResumed(), native.peerCertChain()?.[0]) };
   }
 
   pump(handshaking: boolean): boolean {
@@ -340,18 +333,9 @@ export class QuicWire implements Wire {
   }
 }
 
-// t[impl tls.no-resumption]
-/** Who the peer is, as TLS proved it. */
-function keyOf(native: NativeConnection): Result<ProvenKey, string> {
-  if (native.isResumed()) return { ok: false, reason: 'TLS sessions are not resumed: make a full handshake' };
-  const certificate = native.peerCertChain()?.[0];
-  if (certificate === undefined) return { ok: false, reason: 'no certificate was presented' };
-  return keyOfCertificate(certificate);
-}
-
 /** What quiche throws carries the name of its error, for instance `StreamReset(5)`. */
 function broken(error: unknown, what: string): StreamBroken {
-  const text = nativeErrorText(error);
+  const text = errorText(error);
   const code = /^Stream(?:Reset|Stopped)\((\d+)\)/.exec(text)?.[1];
   return new StreamBroken(
     code === undefined ? `the stream is gone (${text})` : `the peer ${what} (code ${code})`,

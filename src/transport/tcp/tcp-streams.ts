@@ -4,7 +4,7 @@
  */
 import { ByteQueue } from '../byte-queue.ts';
 import type { TransportLimits } from '../limits.ts';
-import { StreamBroken, type StreamWire } from '../wire.ts';
+import { StreamBroken, type StreamWire, serverBit, unidirectionalBit } from '../wire.ts';
 import { frame, frameBodyBytesMax, frameKinds } from './frames.ts';
 
 /** Initial flow-control windows of both sides. */
@@ -13,8 +13,6 @@ const windowBytes = 4 * 1_048_576;
 /** Bidirectional streams a client has open at most; protocols allow fewer. */
 const clientStreamsMax = 128;
 
-const serverBit = 1;
-const unidirectionalBit = 2;
 /** Ids of one kind are this far apart. */
 const idStep = 4;
 

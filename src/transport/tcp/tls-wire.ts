@@ -2,14 +2,15 @@
  * The wire of a connection over TCP. TLS 1.3 verifies the keys, and frames carry the streams. Further frames replace
  * what QUIC has built in: keep-alives, close codes and close reasons.
  */
+
 import type { TLSSocket } from 'node:tls';
+import { errorCode } from '../../files/index.ts';
 import type { LinkClosed } from '../../ports/transport.ts';
-import { closeCodes, formatAddress } from '../../protocol/index.ts';
+import { closeCodes, formatHostPort } from '../../protocol/index.ts';
 import type { Result } from '../../protocol/types.ts';
-import { keyOfCertificate } from '../certificate.ts';
-import { describeTransportError, encodeReason, printableReason } from '../close-reasons.ts';
+import { keyOfHandshake } from '../certificate.ts';
+import { describeTransportError, encodeReason, printableReason, tlsAlertStart } from '../close-reasons.ts';
 import type { TransportLimits } from '../limits.ts';
-import { errorCode } from '../listen-address.ts';
 import type { TransportTimers } from '../timers.ts';
 import type { ProvenKey, Wire, WireEvents, WirePeer } from '../wire.ts';
 import { FrameSplitter, frame, frameKinds } from './frames.ts';
@@ -40,14 +41,13 @@ const socketBufferedBytesMax = 262_144;
 const controlFramesMax = 4_096;
 /** TLS delivers nothing of a record before its end, and the one with the hello has to arrive within five seconds at the least rate. */
 const recordBytesMax = 2_048;
-const tlsAlertStart = 0x100;
 const handshakeFailure = 40;
 
 export class TlsWire implements Wire {
   readonly carrier = 'tcp';
   readonly #options: TlsWireOptions;
   readonly #socket: TLSSocket;
-  readonly #streams: TcpStreams;
+  readonly streams: TcpStreams;
   readonly #splitter = new FrameSplitter();
   #port: number;
   #events: WireEvents | null = null;
@@ -72,7 +72,7 @@ export class TlsWire implements Wire {
     this.#port = options.port;
     this.#heardAt = timers.monotonicMs();
     this.#wroteAt = this.#heardAt;
-    this.#streams = new TcpStreams({
+    this.streams = new TcpStreams({
       direction,
       limits,
       write: (bytes) => this.#write(bytes),
@@ -81,8 +81,7 @@ export class TlsWire implements Wire {
   }
 
   get address(): string {
-    const { host } = this.#options;
-    return formatAddress({ family: host.includes(':') ? 6 : 4, ip: host, port: this.#port });
+    return formatHostPort(this.#options.host, this.#port);
   }
 
   get heldBytes(): number {
@@ -191,10 +190,6 @@ export class TlsWire implements Wire {
     this.#brokeOff('the peer was not heard from any more (idle time-out)');
   }
 
-  keepNextDatagram(): null {
-    return null;
-  }
-
   // t[impl idle.keep-alive]
   askForLife(): void {
     this.#write(frame(frameKinds.ask, 0));
@@ -205,42 +200,6 @@ export class TlsWire implements Wire {
     this.#state = 'over';
     this.#socket.destroy();
     this.#options.gone();
-  }
-
-  isReadable(): boolean {
-    return this.#streams.isReadable();
-  }
-
-  isStreamReadable(id: number): boolean {
-    return this.#streams.isStreamReadable(id);
-  }
-
-  readable(): Iterable<number> {
-    return this.#streams.readable();
-  }
-
-  receive(id: number, into: Uint8Array): readonly [number, boolean] | null {
-    return this.#streams.receive(id, into);
-  }
-
-  send(id: number, bytes: Uint8Array, fin: boolean): number | null {
-    return this.#streams.send(id, bytes, fin);
-  }
-
-  checkWritable(id: number): void {
-    this.#streams.checkWritable(id);
-  }
-
-  stopReading(id: number, code: number): void {
-    this.#streams.stopReading(id, code);
-  }
-
-  stopWriting(id: number, code: number): void {
-    this.#streams.stopWriting(id, code);
-  }
-
-  streamsLeft(kind: 'bidirectional' | 'unidirectional'): number {
-    return this.#streams.streamsLeft(kind);
   }
 
   // t[impl carrier.unread]
@@ -268,7 +227,7 @@ export class TlsWire implements Wire {
     let mistake: string | null = null;
     const refusal = this.#splitter.push(bytes, {
       data: (stream, piece, ends) => {
-        mistake ??= this.#streams.data(stream, piece, ends);
+        mistake ??= this.streams.data(stream, piece, ends);
       },
       frame: (kind, stream, body) => {
         mistake ??= this.#frame(kind, stream, body);
@@ -293,7 +252,7 @@ export class TlsWire implements Wire {
       case frameKinds.stop:
       case frameKinds.streamWindow:
       case frameKinds.window:
-        return this.#streams.frame(kind, stream, body);
+        return this.streams.frame(kind, stream, body);
       case frameKinds.ask:
         this.#write(frame(frameKinds.alive, 0));
         return null;
@@ -345,17 +304,13 @@ export class TlsWire implements Wire {
 // t[impl tls.no-resumption]
 /** Who the peer is, as TLS proved it. */
 function peerOf(socket: TLSSocket): WirePeer {
-  const alpn = socket.alpnProtocol === false || socket.alpnProtocol === null ? '' : socket.alpnProtocol;
+  const alpn = socket.alpnProtocol || '';
   return { alpn, key: keyOf(socket, alpn) };
 }
 
 function keyOf(socket: TLSSocket, alpn: string): Result<ProvenKey, string> {
   if (alpn === '') return { ok: false, reason: 'no protocol was named (ALPN)' };
-  if (socket.isSessionReused())
-    return { ok: false, reason: 'TLS sessions are not resumed: make a full handshake' };
-  const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined) return { ok: false, reason: 'no certificate was presented' };
-  return keyOfCertificate(certificate.raw);
+  return keyOfHandshake(socket.isSessionReused(), socket.getPeerX509Certificate()?.raw);
 }
 
 /** TLS alerts for our own errors, so that both ends and both carriers report the same reason. */
