@@ -8,13 +8,7 @@ import { auditBytesMax, auditEntriesMax, boundedLimit } from './limits.ts';
 import { logPruner } from './log-bound.ts';
 import { type Writes, write } from './write-needs.ts';
 
-interface AuditColumns {
-  readonly sequence: number;
-  readonly at: string;
-  readonly actor_json: string;
-  readonly method: string;
-  readonly summary: string;
-}
+type AuditColumns = Omit<AuditEntry, 'actor'> & { readonly sequence: number; readonly actor_json: string };
 
 export interface AuditTable extends Pick<GroveStore, 'audit'>, Writes<'appendAudit'> {
   /** Part of a transaction. */

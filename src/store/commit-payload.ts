@@ -4,56 +4,10 @@ import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';
 import { assert, isLater, isSameTermChain } from '../protocol/index.ts';
 import type { Member } from '../protocol/types.ts';
-import type { AuditTable } from './audit.ts';
 import type { Connection } from './database.ts';
-import { hexToBytes, type PayloadCells } from './encoding.ts';
-import type { FloorsTable } from './floors.ts';
-import type { ForkEvidenceTable } from './fork-evidence.ts';
-import type { FormerMembersTable } from './former-members.ts';
-import type { NotesTable } from './grove-notes.ts';
-import type { HistoryTable } from './history.ts';
-import type { LeadingKeysTable } from './leading-keys.ts';
-import type { CurrentVersion, MembershipTable } from './membership.ts';
-import type { ParamsTable } from './params.ts';
-import type { ParkedPayloadsTable } from './parked-payloads.ts';
-import type { PeersTable } from './peers.ts';
-import type { RefusedPayloadsTable } from './refused-payloads.ts';
-import type { ReplacedTable } from './replaced-payloads.ts';
-import type { ReportsTable } from './reports.ts';
-import type { MessagesTable } from './version-messages.ts';
-
-/** The tables of another layer that change with the version. Each call is part of a transaction. */
-export interface VersionFollower {
-  /** These values of the node have changed with version `seq`. */
-  markChanged(names: readonly string[], seq: number): void;
-  /** `isFirst`: the node had no version of this grove. */
-  keep(commit: PayloadCommit, isFirst: boolean): void;
-  /** The membership ends. */
-  clear(): void;
-}
-
-export interface GroveTables {
-  readonly cells: PayloadCells;
-  readonly membership: MembershipTable;
-  readonly history: HistoryTable;
-  readonly params: ParamsTable;
-  readonly facts: ParamsTable;
-  readonly messages: MessagesTable;
-  readonly formerMembers: FormerMembersTable;
-  readonly leadingKeys: LeadingKeysTable;
-  readonly notes: NotesTable;
-  readonly peers: PeersTable;
-  readonly reports: ReportsTable;
-  readonly parked: ParkedPayloadsTable;
-  readonly refused: RefusedPayloadsTable;
-  readonly evidence: ForkEvidenceTable;
-  readonly replaced: ReplacedTable;
-  readonly floors: FloorsTable;
-  readonly audit: AuditTable;
-  readonly follower?: VersionFollower | undefined;
-  /** The members the tables follow since the last commit of this process; null when not known. */
-  readonly listed: { members: readonly Member[] | null };
-}
+import { hexToBytes } from './encoding.ts';
+import type { GroveTables } from './grove-tables.ts';
+import type { CurrentVersion } from './membership.ts';
 
 // g[impl store.one-transaction]
 /** `flushed`: the commit is on the disk when the function returns. Otherwise the caller flushes later. */
@@ -71,11 +25,11 @@ export function writePayload(
     if (commit.leaves !== undefined) forgetGrove(tables, commit.leaves);
     const current = tables.membership.current();
     assertGoesForward(current, commit);
-    if (current !== null && !isSameTermChain(current, commit.version))
+    if (current !== null && !isSameTermChain(current, commit.version)) {
       tables.leadingKeys.remember(tables.history.payloadAt(current.seq));
-    // g[impl store.set-aside]
-    if (current !== null && !isSameTermChain(current, commit.version))
+      // g[impl store.set-aside]
       tables.history.endTerm(commit.sharedUpTo ?? current.seq, commit.version.seq);
+    }
     tables.membership.put(commit, cell, signature);
     tables.history.keep(commit, cell, signature);
     if (commit.message !== undefined) tables.messages.keep(commit.version, commit.message);

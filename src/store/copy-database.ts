@@ -3,7 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { dropPageCache, inDataDirectory, makeScratchDirectory, removedAfter } from '../files/index.ts';
-import { Connection } from './database.ts';
+import { Connection, withConnection } from './database.ts';
 import { databaseFiles, databaseName, logName } from './database-files.ts';
 import { refuseStaleLog } from './healing/stale-log.ts';
 import { shippedMigrations } from './migrate.ts';
@@ -25,19 +25,12 @@ export async function withDatabaseCopy<Result>(
   return removedAfter(scratch, async () => {
     const path = join(scratch, databaseName);
     const source = openSource(directory);
-    try {
-      await source.copyTo(path);
-    } finally {
-      source.close();
-    }
-    const copy = new Connection({ path, durability: 'normal' });
-    try {
+    await source.copyTo(path).finally(() => source.close());
+    withConnection(new Connection({ path }), (copy) => {
       refuseDamaged(copy, source.path);
       // The copy is one file, without a write-ahead log beside it.
       copy.pragma('journal_mode = delete');
-    } finally {
-      copy.close();
-    }
+    });
     return use(scratch);
   });
 }
@@ -51,7 +44,7 @@ function openSource(directory: string): Connection {
 /** Loads SQLite and the migrations, which otherwise happens at their first use, before root takes the rights of another user. */
 export function loadStore(): void {
   shippedMigrations();
-  new Connection({ path: ':memory:', durability: 'normal' }).close();
+  new Connection({ path: ':memory:' }).close();
 }
 
 // g[impl healing.daily]
@@ -63,14 +56,7 @@ export function findDamage(directory: string): string | null {
   if (!size) return `${path} is ${size === 0 ? 'empty' : 'gone'}`;
   dropPageCache([path, join(directory, logName)]);
   try {
-    withRereads(() => {
-      const source = openSource(directory);
-      try {
-        source.checkPages();
-      } finally {
-        source.close();
-      }
-    });
+    withRereads(() => withConnection(openSource(directory), (source) => source.checkPages()));
     return null;
   } catch (error) {
     if (!mayBeDamage(error)) throw error;

@@ -21,11 +21,12 @@ type Durability = 'full' | 'normal';
 export interface ConnectionOptions {
   /** A file, or `:memory:`. */
   readonly path: string;
-  readonly durability: Durability;
+  /** Default: `normal`. */
+  readonly durability?: Durability;
   /** In memory only: what another connection's `image` gave. */
-  readonly image?: Uint8Array;
+  readonly image?: Uint8Array | undefined;
   /** Writes that would make the file larger fail as `disk_full`. */
-  readonly databaseBytesMax?: number;
+  readonly databaseBytesMax?: number | undefined;
   /** Of a new database in memory. Default: `memoryPageBytes`. */
   readonly pageBytes?: number;
   /** Neither the file nor its log is changed. */
@@ -51,7 +52,7 @@ export class Connection {
 
   constructor(options: ConnectionOptions) {
     this.path = options.path;
-    this.#durability = options.durability;
+    this.#durability = options.durability ?? 'normal';
     const { image } = options;
     // A view is enough: SQLite makes its own copy.
     const content =
@@ -147,12 +148,8 @@ export class Connection {
     wrapErrors(this.path, () => this.#database.exec(script));
   }
 
-  prepare<Row>(sql: string): Statement<Row> {
-    return new Statement<Row>(
-      this.path,
-      () => this.#database.prepare<unknown[], Row>(sql),
-      () => this.#beforeWrite(),
-    );
+  prepare<Row>(sql: string, beforeChange = () => this.#beforeWrite()): Statement<Row> {
+    return new Statement<Row>(this.path, () => this.#database.prepare<unknown[], Row>(sql), beforeChange);
   }
 
   /** Runs `body` in one transaction that takes the write lock at once: all of it happens, or, when anything throws, nothing. */
@@ -172,12 +169,7 @@ export class Connection {
   relaxed(): Writer {
     return {
       path: this.path,
-      prepare: <Row>(sql: string) =>
-        new Statement<Row>(
-          this.path,
-          () => this.#database.prepare<unknown[], Row>(sql),
-          () => this.#flushAs('normal'),
-        ),
+      prepare: (sql) => this.prepare(sql, () => this.#flushAs('normal')),
       write: (body) => {
         const before = this.#flushed;
         this.#rewindLog();
@@ -287,6 +279,18 @@ export class Statement<Row> {
   run(...parameters: readonly SqlParameter[]): number {
     this.#beforeChange();
     return wrapErrors(this.#path, () => this.#statement.run(...parameters).changes);
+  }
+}
+
+/** Closes the connection when `use` ends. */
+export function withConnection<Result>(
+  connection: Connection,
+  use: (connection: Connection) => Result,
+): Result {
+  try {
+    return use(connection);
+  } finally {
+    connection.close();
   }
 }
 

@@ -1,8 +1,8 @@
 /** What another layer gives the store: its tables in the database, and its part of the node's recovery file. */
 import type { Healing, NotesAccess } from '../ports/index.ts';
-import type { VersionFollower } from './commit-payload.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connections } from './database.ts';
+import type { VersionFollower } from './grove-tables.ts';
 import type { HealableState, LeaderState, LocalState } from './healing/recovery-state.ts';
 import type { NodeStore } from './open-store.ts';
 import type { ParamsTable } from './params.ts';

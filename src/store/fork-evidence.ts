@@ -1,5 +1,5 @@
 /** `grove_fork_evidence`: payloads the leader signed under a number it had already used. */
-import type { GroveStore } from '../ports/store.ts';
+import type { ForkEvidence, GroveStore } from '../ports/store.ts';
 import { forkEvidenceMax } from '../protocol/index.ts';
 import type { SignedPayload } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
@@ -7,12 +7,7 @@ import type { Connection } from './database.ts';
 import { columnsToSigned, type SignedColumns, signedToColumns } from './encoding.ts';
 import { type Writes, write } from './write-needs.ts';
 
-interface EvidenceColumns extends SignedColumns {
-  readonly seq: number;
-  readonly hash: string;
-  readonly peer_fingerprint: string;
-  readonly seen_at: string;
-}
+type EvidenceColumns = SignedColumns & Omit<ForkEvidence, 'signed'>;
 
 export interface ForkEvidenceTable extends Pick<GroveStore, 'forkEvidence'>, Writes<'keepForkEvidence'> {
   clear(): void;
@@ -20,20 +15,19 @@ export interface ForkEvidenceTable extends Pick<GroveStore, 'forkEvidence'>, Wri
 
 // g[impl store.fork-evidence]
 export function forkEvidenceTable(connection: Connection, damage: DamageReport): ForkEvidenceTable {
-  const columns = 'seq, hash, payload, signature, leader_key, peer_fingerprint, seen_at';
   const select = connection.prepare<EvidenceColumns>(
-    `SELECT ${columns} FROM grove_fork_evidence ORDER BY sequence`,
+    `SELECT seq, hash, payload, signature, leader_key, peer_fingerprint AS peerFingerprint, seen_at AS seenAt
+     FROM grove_fork_evidence ORDER BY sequence`,
   );
   const insert = connection.prepare(
-    `INSERT INTO grove_fork_evidence (${columns}) VALUES (@seq, @hash, @payload, @signature, @leader_key,
-       @peerFingerprint, @seenAt)
+    `INSERT INTO grove_fork_evidence (seq, hash, payload, signature, leader_key, peer_fingerprint, seen_at)
+     VALUES (@seq, @hash, @payload, @signature, @leader_key, @peerFingerprint, @seenAt)
      ON CONFLICT (seq, hash) DO NOTHING`,
   );
   const prune = connection.prepare(
     `DELETE FROM grove_fork_evidence WHERE sequence IN
        (SELECT sequence FROM grove_fork_evidence ORDER BY sequence DESC LIMIT -1 OFFSET ${forkEvidenceMax})`,
   );
-  const clear = connection.prepare('DELETE FROM grove_fork_evidence');
 
   /** By hash. Every status asks for the evidence, and reading one large payload strictly takes 20 ms. */
   const parsed = new Map<string, SignedPayload>();
@@ -54,8 +48,8 @@ export function forkEvidenceTable(connection: Connection, damage: DamageReport):
           seq: row.seq,
           hash: row.hash,
           signed: signedOf(row),
-          peerFingerprint: row.peer_fingerprint,
-          seenAt: row.seen_at,
+          peerFingerprint: row.peerFingerprint,
+          seenAt: row.seenAt,
         }),
       ),
     keepForkEvidence: write('plain', (evidence) => {
@@ -67,7 +61,7 @@ export function forkEvidenceTable(connection: Connection, damage: DamageReport):
       });
     }),
     clear: () => {
-      clear.run();
+      connection.execute('DELETE FROM grove_fork_evidence');
       parsed.clear();
     },
   };

@@ -46,12 +46,10 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
     `DELETE FROM grove_former_members WHERE fingerprint IN (SELECT fingerprint FROM grove_former_members
        ORDER BY removed_at_seq DESC, fingerprint DESC LIMIT -1 OFFSET ${formerMembersMax})`,
   );
-  const clear = connection.prepare('DELETE FROM grove_former_members');
   const rememberReader = connection.prepare('INSERT INTO grove_former_readers (exposure) VALUES (?)');
   const pruneReaders = connection.prepare(
     `DELETE FROM grove_former_readers WHERE id <= (SELECT max(id) FROM grove_former_readers) - ${formerReadersMax}`,
   );
-  const clearReaders = connection.prepare('DELETE FROM grove_former_readers');
 
   return {
     formerMembers: () => select.all(),
@@ -73,8 +71,8 @@ export function formerMembersTable(connection: Connection): FormerMembersTable {
       if (exposures.length > 0) pruneReaders.run();
     },
     clear: () => {
-      clear.run();
-      clearReaders.run();
+      connection.execute('DELETE FROM grove_former_members');
+      connection.execute('DELETE FROM grove_former_readers');
     },
   };
 }

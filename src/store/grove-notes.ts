@@ -27,7 +27,6 @@ export function notesTable(connection: Connection, damage: DamageReport): NotesT
   const select = connection.prepare<NoteRow>('SELECT name, json FROM grove_notes');
   const selectOne = connection.prepare<NoteRow>('SELECT name, json FROM grove_notes WHERE name = ?');
   const replace = connection.prepare('INSERT OR REPLACE INTO grove_notes (name, json) VALUES (?, ?)');
-  const clear = connection.prepare('DELETE FROM grove_notes');
   const selectLabels = connection.prepare<{ readonly label: string }>(
     'SELECT label FROM grove_former_labels',
   );
@@ -35,7 +34,6 @@ export function notesTable(connection: Connection, damage: DamageReport): NotesT
   const pruneLabels = connection.prepare(
     `DELETE FROM grove_former_labels WHERE id <= (SELECT max(id) FROM grove_former_labels) - ${formerLabelsMax}`,
   );
-  const clearLabels = connection.prepare('DELETE FROM grove_former_labels');
   const selectChosen = connection.prepare<{ readonly fingerprint: string | null }>(
     'SELECT fingerprint FROM grove_chosen_labels WHERE label = ?',
   );
@@ -45,7 +43,6 @@ export function notesTable(connection: Connection, damage: DamageReport): NotesT
   const pruneChosen = connection.prepare(
     `DELETE FROM grove_chosen_labels WHERE id <= (SELECT max(id) FROM grove_chosen_labels) - ${formerLabelsMax}`,
   );
-  const clearChosen = connection.prepare('DELETE FROM grove_chosen_labels');
   /** Until that is known, each read takes all rows, so that the damage report has those of every feature. */
   let areAllReadable = false;
   const put = (notes: NoteChanges) => {
@@ -75,12 +72,10 @@ export function notesTable(connection: Connection, damage: DamageReport): NotesT
       for (const label of labels) insertLabel.run(label);
       pruneLabels.run();
     },
-    clear: () => {
-      clear.run();
-    },
+    clear: () => connection.execute('DELETE FROM grove_notes'),
     clearLabels: () => {
-      clearLabels.run();
-      clearChosen.run();
+      connection.execute('DELETE FROM grove_former_labels');
+      connection.execute('DELETE FROM grove_chosen_labels');
     },
   };
 }

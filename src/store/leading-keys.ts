@@ -31,7 +31,6 @@ export function leadingKeysTable(connection: Connection): LeadingKeysTable {
     `DELETE FROM grove_leading_keys WHERE rowid IN
        (SELECT rowid FROM grove_leading_keys ORDER BY rowid DESC LIMIT -1 OFFSET ${leadingKeysMax})`,
   );
-  const clear = connection.prepare('DELETE FROM grove_leading_keys');
 
   return {
     leadingKeys: () => select.all().map((row) => ({ ...row, isDestroyed: row.isDestroyed === 1 })),
@@ -55,9 +54,7 @@ export function leadingKeysTable(connection: Connection): LeadingKeysTable {
     forgetDestroyed: (fingerprints) => {
       for (const fingerprint of fingerprints) unmark.run(fingerprint);
     },
-    clear: () => {
-      clear.run();
-    },
+    clear: () => connection.execute('DELETE FROM grove_leading_keys'),
   };
 }
 

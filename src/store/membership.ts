@@ -1,19 +1,19 @@
 /** `grove_membership` and the row beside it: the one grove this node is in, and the payload it holds. */
+
 import type { PayloadCommit, PayloadInForce, StoredMembership } from '../ports/store.ts';
 import { payloadView } from '../protocol/index.ts';
 import type { Role, VersionId } from '../protocol/types.ts';
-import type { Authentic } from './authentic.ts';
 import type { Connection } from './database.ts';
 import {
   bytesToHex,
   bytesToUuid,
   damagedRow,
   hexToBytes,
-  type PayloadCells,
   parsePayload,
   uuidToBytes,
   versionFrom,
 } from './encoding.ts';
+import type { HistoryReading } from './history.ts';
 
 interface MembershipColumns {
   readonly grove_id: Uint8Array;
@@ -52,11 +52,7 @@ export interface MembershipTable {
   clear(): void;
 }
 
-export function membershipTable(
-  connection: Connection,
-  cells: PayloadCells,
-  isAuthentic: Authentic,
-): MembershipTable {
+export function membershipTable(connection: Connection, reading: HistoryReading): MembershipTable {
   const select = connection.prepare<MembershipColumns>(
     `SELECT grove_id, role, leader_fingerprint, current_seq, current_payload, current_signature, joined_at,
        leader_key, revoked_at_seq, line
@@ -94,9 +90,7 @@ export function membershipTable(
 
   function membership(): StoredMembership | null {
     const columns = select.get();
-    return columns === undefined
-      ? null
-      : toMembership(columns, { cells, isAuthentic, path: connection.path });
+    return columns === undefined ? null : toMembership(columns, reading, connection.path);
   }
 
   return {
@@ -169,10 +163,7 @@ function inForceOf(membership: StoredMembership | null): PayloadInForce | null {
 }
 
 /** The row beside it, written when it changes. It goes with the membership. */
-function membershipDetails(connection: Connection): {
-  put(commit: PayloadCommit): void;
-  reread(): void;
-} {
+function membershipDetails(connection: Connection) {
   const upsert = connection.prepare(
     `INSERT INTO grove_membership_details (id, leader_key, revoked_at_seq, line)
      VALUES (1, @leaderKey, @revokedAtSeq, @line)
@@ -189,7 +180,7 @@ function membershipDetails(connection: Connection): {
   } | null = null;
 
   return {
-    put: ({ leaderKey, revokesUs, version }) => {
+    put: ({ leaderKey, revokesUs, version }: PayloadCommit) => {
       // g[impl store.revoked]
       const revokedAtSeq = revokesUs ? version.seq : null;
       const termChain = version.termChain ?? null;
@@ -213,13 +204,11 @@ function keyOf({ leader_key }: Pick<MembershipColumns, 'leader_key'>): string | 
   return leader_key.length === 0 ? null : bytesToHex(leader_key);
 }
 
-interface Reading {
-  readonly cells: PayloadCells;
-  readonly isAuthentic: Authentic;
-  readonly path: string;
-}
-
-function toMembership(columns: MembershipColumns, { cells, isAuthentic, path }: Reading): StoredMembership {
+function toMembership(
+  columns: MembershipColumns,
+  { cells, isAuthentic }: HistoryReading,
+  path: string,
+): StoredMembership {
   const leaderKey = keyOf(columns);
   const { canonical, hash, parsed } = cells.get(columns.current_payload);
   const signature = bytesToHex(columns.current_signature);

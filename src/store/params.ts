@@ -25,7 +25,6 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
      ON CONFLICT (name) DO UPDATE SET kind = excluded.kind, value = excluded.value, version_seq = excluded.version_seq`,
   );
   const remove = connection.prepare(`DELETE FROM ${table} WHERE name = ?`);
-  const clear = connection.prepare(`DELETE FROM ${table}`);
 
   /** The rows by their names, as they stand in the table; null when not known. */
   let known: Map<string, ParamRow> | null = null;
@@ -72,7 +71,7 @@ export function paramsTable(connection: Connection, table: 'grove_params' | 'gro
       byKind.clear();
     },
     clear: () => {
-      clear.run();
+      connection.execute(`DELETE FROM ${table}`);
       known = null;
       byKind.clear();
     },

@@ -7,14 +7,8 @@ import type { Connection } from './database.ts';
 import { columnsToSigned, type SignedColumns, signedToColumns, versionFrom } from './encoding.ts';
 import { type Writes, write } from './write-needs.ts';
 
-interface ParkedColumns extends SignedColumns {
-  readonly hash: string;
-  readonly seq: number;
-  readonly line: string | null;
-  readonly reason: ParkedPayload['reason'];
-  readonly peer_fingerprint: string;
-  readonly parked_at: string;
-}
+type ParkedColumns = SignedColumns &
+  Omit<ParkedPayload, 'signed' | 'line'> & { readonly line: string | null };
 
 export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<'park'> {
   /** Part of a payload's transaction: what it applies or overtakes no longer waits. */
@@ -26,13 +20,13 @@ export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<
 
 // g[impl store.parked]
 export function parkedPayloadsTable(connection: Connection, damage: DamageReport): ParkedPayloadsTable {
-  const columns = 'hash, seq, line, payload, signature, leader_key, reason, peer_fingerprint, parked_at';
   const select = connection.prepare<ParkedColumns>(
-    `SELECT ${columns} FROM grove_parked_payloads ORDER BY sequence`,
+    `SELECT hash, seq, line, payload, signature, leader_key, reason, peer_fingerprint AS peerFingerprint,
+       parked_at AS parkedAt FROM grove_parked_payloads ORDER BY sequence`,
   );
   const insert = connection.prepare(
-    `INSERT INTO grove_parked_payloads (${columns}) VALUES (@hash, @seq, @line, @payload, @signature, @leader_key,
-       @reason, @peerFingerprint, @parkedAt)
+    `INSERT INTO grove_parked_payloads (hash, seq, line, payload, signature, leader_key, reason, peer_fingerprint, parked_at)
+     VALUES (@hash, @seq, @line, @payload, @signature, @leader_key, @reason, @peerFingerprint, @parkedAt)
      ON CONFLICT (hash) DO UPDATE SET reason = excluded.reason`,
   );
   const prune = connection.prepare(
@@ -44,7 +38,6 @@ export function parkedPayloadsTable(connection: Connection, damage: DamageReport
   const selectVersions = connection.prepare<Pick<ParkedColumns, 'hash' | 'seq' | 'line'>>(
     'SELECT hash, seq, line FROM grove_parked_payloads',
   );
-  const clear = connection.prepare('DELETE FROM grove_parked_payloads');
 
   /** No payload waits here; false when not known. */
   let isEmpty = false;
@@ -59,8 +52,8 @@ export function parkedPayloadsTable(connection: Connection, damage: DamageReport
           ...versionFrom(row.line, row.seq, row.hash),
           signed: columnsToSigned(row, connection.path),
           reason: row.reason,
-          peerFingerprint: row.peer_fingerprint,
-          parkedAt: row.parked_at,
+          peerFingerprint: row.peerFingerprint,
+          parkedAt: row.parkedAt,
         }),
       ),
     park: write('plain', ({ hash, seq, termChain = null, signed, reason, peerFingerprint, parkedAt }) => {
@@ -88,8 +81,6 @@ export function parkedPayloadsTable(connection: Connection, damage: DamageReport
     reread: () => {
       isEmpty = false;
     },
-    clear: () => {
-      clear.run();
-    },
+    clear: () => connection.execute('DELETE FROM grove_parked_payloads'),
   };
 }

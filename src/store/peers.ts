@@ -6,13 +6,7 @@ import { parseJson } from './encoding.ts';
 import { peersMax, storedAddressesPerPeerMax } from './limits.ts';
 import { type Writes, write } from './write-needs.ts';
 
-interface PeerColumns {
-  readonly fingerprint: string;
-  readonly label: string | null;
-  readonly addresses_json: string;
-  readonly last_seen_at: string | null;
-  readonly last_connected_at: string | null;
-}
+type PeerColumns = Omit<PeerRow, 'addresses'> & { readonly addresses: string };
 
 export interface PeersTable extends Pick<GroveStore, 'peers'>, Writes<'savePeers'> {
   /**
@@ -25,12 +19,12 @@ export interface PeersTable extends Pick<GroveStore, 'peers'>, Writes<'savePeers
 
 export function peersTable({ durable, relaxed }: Connections): PeersTable {
   const select = relaxed.prepare<PeerColumns>(
-    `SELECT fingerprint, label, addresses_json, last_seen_at, last_connected_at FROM grove_peers
-     ORDER BY fingerprint`,
+    `SELECT fingerprint, label, addresses_json AS addresses, last_seen_at AS lastSeenAt,
+       last_connected_at AS lastConnectedAt FROM grove_peers ORDER BY fingerprint`,
   );
   const upsert = relaxed.prepare(
     `INSERT INTO grove_peers (fingerprint, label, addresses_json, last_seen_at, last_connected_at)
-     VALUES (@fingerprint, @label, @addressesJson, @lastSeenAt, @lastConnectedAt)
+     VALUES (@fingerprint, @label, @addresses, @lastSeenAt, @lastConnectedAt)
      ON CONFLICT (fingerprint) DO UPDATE SET label = coalesce(excluded.label, label),
        addresses_json = excluded.addresses_json, last_seen_at = excluded.last_seen_at,
        last_connected_at = excluded.last_connected_at`,
@@ -43,19 +37,15 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
   const count = relaxed.prepare<{ readonly rows: number }>('SELECT count(*) AS rows FROM grove_peers');
 
   return {
-    peers: () => select.all().map((columns) => toPeerRow(columns, relaxed.path)),
+    peers: () =>
+      select
+        .all()
+        .map((row) => ({ ...row, addresses: parseJson<AddressRow[]>(row.addresses, relaxed.path) })),
     // g[impl store.address-book]
     savePeers: write(['droppable', 'recovery-file'], (rows) => {
       relaxed.write(() => {
-        for (const row of rows) {
-          upsert.run({
-            fingerprint: row.fingerprint,
-            label: row.label,
-            addressesJson: JSON.stringify(boundAddresses(row.addresses)),
-            lastSeenAt: row.lastSeenAt,
-            lastConnectedAt: row.lastConnectedAt,
-          });
-        }
+        for (const row of rows)
+          upsert.run({ ...row, addresses: JSON.stringify(boundAddresses(row.addresses)) });
         // The pruning query sorts all rows, so it runs only when there are too many.
         if ((count.get()?.rows ?? 0) > peersMax) prune.run();
       });
@@ -73,7 +63,6 @@ function payloadSide(durable: Connection): Pick<PeersTable, 'followPayload' | 'c
      ON CONFLICT (fingerprint) DO UPDATE SET label = excluded.label`,
   );
   const removeLabel = durable.prepare('UPDATE grove_peers SET label = NULL WHERE fingerprint = ?');
-  const clear = durable.prepare('DELETE FROM grove_peers');
 
   return {
     // g[impl store.labels]
@@ -84,9 +73,7 @@ function payloadSide(durable: Connection): Pick<PeersTable, 'followPayload' | 'c
         if (labels.get(member.fp) !== member.label) setLabel.run(member.fp, member.label);
       }
     },
-    clear: () => {
-      clear.run();
-    },
+    clear: () => durable.execute('DELETE FROM grove_peers'),
   };
 }
 
@@ -94,23 +81,11 @@ function payloadSide(durable: Connection): Pick<PeersTable, 'followPayload' | 'c
  * Limits the number of addresses: hints are dropped first and configured addresses last. Otherwise the order stays.
  */
 function boundAddresses(addresses: readonly AddressRow[]): readonly AddressRow[] {
-  const plain = addresses.map(({ address, source, reach }) =>
-    reach === undefined ? { address, source } : { address, source, reach },
-  );
+  const plain = addresses.map(({ address, source, reach }) => ({ address, source, ...(reach && { reach }) }));
   if (plain.length <= storedAddressesPerPeerMax) return plain;
   const bySource = (source: AddressRow['source']) => plain.filter((row) => row.source === source);
   return [...bySource('configured'), ...bySource('verified'), ...bySource('hint')].slice(
     0,
     storedAddressesPerPeerMax,
   );
-}
-
-function toPeerRow(columns: PeerColumns, path: string): PeerRow {
-  return {
-    fingerprint: columns.fingerprint,
-    label: columns.label,
-    addresses: parseJson<readonly AddressRow[]>(columns.addresses_json, path),
-    lastSeenAt: columns.last_seen_at,
-    lastConnectedAt: columns.last_connected_at,
-  };
 }

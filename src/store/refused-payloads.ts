@@ -26,7 +26,6 @@ export function refusedPayloadsTable({ durable, relaxed }: Connections): Refused
     `DELETE FROM grove_refused_payloads WHERE hash IN (SELECT hash FROM grove_refused_payloads
        ORDER BY until_ms DESC, hash LIMIT -1 OFFSET ${refusedPayloadsMax})`,
   );
-  const clear = durable.prepare('DELETE FROM grove_refused_payloads');
 
   return {
     refused: (now) => select.all(toMilliseconds(now)),
@@ -36,9 +35,7 @@ export function refusedPayloadsTable({ durable, relaxed }: Connections): Refused
         prune.run();
       });
     }),
-    clear: () => {
-      clear.run();
-    },
+    clear: () => durable.execute('DELETE FROM grove_refused_payloads'),
   };
 }
 

@@ -3,7 +3,7 @@
  * payload is replaced by its second copy on the same disk, or else by the newest authentic one of the history; members send
  * what is newer.
  */
-import type { GroveRepair, KeptPayload, PayloadCommit } from '../ports/store.ts';
+import type { GroveRepair, PayloadCommit, StoredVersion } from '../ports/store.ts';
 import {
   beginnersOf,
   canonicalBytes,
@@ -17,18 +17,12 @@ import {
   versionOf,
 } from '../protocol/index.ts';
 import type { Param, Payload, VersionId } from '../protocol/types.ts';
-import { followParams, type GroveTables } from './commit-payload.ts';
+import { followParams } from './commit-payload.ts';
 import type { Connection } from './database.ts';
 import { hexToBytes } from './encoding.ts';
+import type { GroveTables } from './grove-tables.ts';
 import type { CurrentVersion } from './membership.ts';
 import { StoreError } from './store-error.ts';
-
-/** An authentic payload that this node held last, or before. */
-interface Base {
-  readonly version: VersionId;
-  readonly signed: KeptPayload;
-  readonly receivedAt: string;
-}
 
 // g[impl store.repair]
 /** Null when nothing was damaged. Throws `corrupt` when no authentic payload is left. */
@@ -92,7 +86,7 @@ function forgetDamagedKey(tables: GroveTables, { leaderFingerprint }: CurrentVer
 }
 
 /** The payload of the membership; null when it is damaged. */
-function currentPayload(tables: GroveTables): Base | null {
+function currentPayload(tables: GroveTables): StoredVersion | null {
   try {
     const membership = tables.membership.membership();
     if (membership === null) return null;
@@ -137,7 +131,7 @@ function lostVersion({ seq, termChain }: CurrentVersion, base: VersionId): Versi
 
 /** Null without the leader's key: nobody can tell then which copy is the right one. */
 function commitOf(
-  { version, signed, receivedAt }: Base,
+  { version, signed, receivedAt }: StoredVersion,
   payload: Payload,
   tables: GroveTables,
 ): PayloadCommit | null {

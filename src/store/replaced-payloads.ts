@@ -38,7 +38,6 @@ export function replacedTable(connection: Connection, damage: DamageReport): Rep
     `DELETE FROM grove_replaced WHERE sequence IN
        (SELECT sequence FROM grove_replaced WHERE state = ? ORDER BY sequence DESC LIMIT -1 OFFSET ?)`,
   );
-  const clear = connection.prepare('DELETE FROM grove_replaced');
 
   function toRow({ undoneJson, ...row }: ReplacedColumns): ReplacedRow {
     try {
@@ -66,8 +65,6 @@ export function replacedTable(connection: Connection, damage: DamageReport): Rep
       insert.run({ ...row, undoneJson: undone === null ? null : JSON.stringify(undone) });
       prune.run(row.state, rowsMax[row.state]);
     },
-    clear: () => {
-      clear.run();
-    },
+    clear: () => connection.execute('DELETE FROM grove_replaced'),
   };
 }

@@ -39,7 +39,6 @@ export function reportsTable({ durable, relaxed }: Connections, damage: DamageRe
      WHERE excluded.count >= count`,
   );
   const remove = durable.prepare('DELETE FROM grove_reports WHERE fingerprint = ?');
-  const clear = durable.prepare('DELETE FROM grove_reports');
 
   return {
     reports: () =>
@@ -64,8 +63,6 @@ export function reportsTable({ durable, relaxed }: Connections, damage: DamageRe
     forget: (removed) => {
       for (const fingerprint of removed) remove.run(fingerprint);
     },
-    clear: () => {
-      clear.run();
-    },
+    clear: () => durable.execute('DELETE FROM grove_reports'),
   };
 }

@@ -18,13 +18,12 @@ export function messagesTable(connection: Connection): MessagesTable {
   const prune = connection.prepare(
     'DELETE FROM grove_messages WHERE seq NOT IN (SELECT seq FROM grove_versions)',
   );
-  const clear = connection.prepare('DELETE FROM grove_messages');
   return {
     messageOf: (hash) => select.get(hash)?.message ?? null,
     keep: ({ seq, hash }, message) => {
       prune.run();
       insert.run(hash, seq, message);
     },
-    clear: () => void clear.run(),
+    clear: () => connection.execute('DELETE FROM grove_messages'),
   };
 }

@@ -1,7 +1,7 @@
 /** The room inside a database and its log. The table `reserve` holds only zeros, and is no part of the schema: only members make it. */
 import { statSync } from 'node:fs';
-import type { GroveTables } from '../commit-payload.ts';
 import type { Connection } from '../database.ts';
+import type { GroveTables } from '../grove-tables.ts';
 import { schemaVersion } from '../migrate.ts';
 
 export interface DatabaseSpace {

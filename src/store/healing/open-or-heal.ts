@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { healingNote, lostWritesNote, recordSerialNote } from '../../ports/index.ts';
 import type { StoreCondition } from '../../ports/store-care.ts';
 import { isError } from '../../protocol/index.ts';
-import { Connection } from '../database.ts';
+import { Connection, withConnection } from '../database.ts';
 import { databaseName } from '../database-files.ts';
 import { type DirectoryLock, lockDirectory } from '../lock.ts';
 import { type NodeStore, type OpenStoreOptions, openStore } from '../open-store.ts';
@@ -298,12 +298,7 @@ function readImage(path: string): Uint8Array | null {
       // Without a log the file is the whole database, and SQLite would have to make a log to read it.
       if (!statSync(`${path}-wal`, { throwIfNoEntry: false })?.size)
         return readFileSync(path).fill(1, 18, 20);
-      const connection = new Connection({ path, durability: 'normal', isReadOnly: true });
-      try {
-        return connection.image();
-      } finally {
-        connection.close();
-      }
+      return withConnection(new Connection({ path, isReadOnly: true }), (connection) => connection.image());
     });
   } catch (error) {
     // A file that is too short for a header gives a `RangeError`.

@@ -2,8 +2,8 @@
 
 import { recordSerialNote } from '../../ports/index.ts';
 import type { GroveFloor } from '../../ports/store.ts';
-import type { GroveTables } from '../commit-payload.ts';
 import type { Connection } from '../database.ts';
+import type { GroveTables } from '../grove-tables.ts';
 
 export interface Recording {
   /** Without reading the payload. */

@@ -2,7 +2,7 @@
  * Copies the rows that can still be read from a damaged database into a new one in memory. It goes by the whole schema of `migrations`,
  * so that a store without an extension saves the extension's rows too.
  */
-import { Connection, type SqlValue } from '../database.ts';
+import { Connection, type SqlValue, withConnection } from '../database.ts';
 import { salvagedHistoryBytesMax } from '../limits.ts';
 import { migrate, schemaVersion, shippedMigrations } from '../migrate.ts';
 import { isSqliteError, StoreError } from '../store-error.ts';
@@ -22,8 +22,7 @@ const filePageBytes = 4_096;
 // g[impl healing.salvage]
 /** `damaged` is null when the database cannot be opened at all. */
 export function salvage(damaged: Connection | null): Salvage {
-  const fresh = new Connection({ path: ':memory:', durability: 'normal', pageBytes: filePageBytes });
-  try {
+  return withConnection(new Connection({ path: ':memory:', pageBytes: filePageBytes }), (fresh) => {
     const migrations = shippedMigrations();
     // The damage may have come with the reboot of an upgrade, so the rows are copied in their own schema.
     migrate(fresh, migrations.slice(0, damaged === null ? 0 : (readable(() => schemaVersion(damaged)) ?? 0)));
@@ -33,9 +32,7 @@ export function salvage(damaged: Connection | null): Salvage {
     fresh.pragma('foreign_keys = on');
     migrate(fresh, migrations);
     return { image: fresh.image(), isWhole: (table) => whole.has(table) };
-  } finally {
-    fresh.close();
-  }
+  });
 }
 
 /** Tables named `grove_…` whose rows are about this machine and its apps. */
@@ -49,26 +46,20 @@ const ownTables = [
 
 /** The database without its membership and everything that came with payloads. `kept` names further tables that stay. */
 export function withoutGrove(image: Uint8Array, kept: readonly string[]): Uint8Array {
-  const connection = new Connection({ path: ':memory:', durability: 'normal', image });
-  try {
+  return withConnection(new Connection({ path: ':memory:', image }), (connection) => {
     for (const table of tablesOf(connection))
       if (table.startsWith('grove_') && ![...ownTables, ...kept].includes(table))
         connection.execute(`DELETE FROM ${table}`);
     return connection.image();
-  } finally {
-    connection.close();
-  }
+  });
 }
 
 /** For the simulation: a database in which this table cannot be read. */
 export function withoutTable(image: Uint8Array, table: string): Uint8Array {
-  const connection = new Connection({ path: ':memory:', durability: 'normal', image });
-  try {
+  return withConnection(new Connection({ path: ':memory:', image }), (connection) => {
     connection.execute(`PRAGMA foreign_keys = off; DROP TABLE ${table}`);
     return connection.image();
-  } finally {
-    connection.close();
-  }
+  });
 }
 
 function tablesOf(connection: Connection): readonly string[] {

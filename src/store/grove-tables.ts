@@ -1,0 +1,60 @@
+/** The node's tables that change with a version. */
+
+import type { PayloadCommit } from '../ports/store.ts';
+import type { Member } from '../protocol/types.ts';
+import { auditTable } from './audit.ts';
+import type { Connections } from './database.ts';
+import { floorsTable } from './floors.ts';
+import { forkEvidenceTable } from './fork-evidence.ts';
+import { formerMembersTable } from './former-members.ts';
+import { notesTable } from './grove-notes.ts';
+import { type HistoryReading, historyTable } from './history.ts';
+import { leadingKeysTable } from './leading-keys.ts';
+import { membershipTable } from './membership.ts';
+import { paramsTable } from './params.ts';
+import { parkedPayloadsTable } from './parked-payloads.ts';
+import { peersTable } from './peers.ts';
+import { refusedPayloadsTable } from './refused-payloads.ts';
+import { replacedTable } from './replaced-payloads.ts';
+import { reportsTable } from './reports.ts';
+import { messagesTable } from './version-messages.ts';
+
+/** The tables of another layer that change with the version. Each call is part of a transaction. */
+export interface VersionFollower {
+  /** These values of the node have changed with version `seq`. */
+  markChanged(names: readonly string[], seq: number): void;
+  /** `isFirst`: the node had no version of this grove. */
+  keep(commit: PayloadCommit, isFirst: boolean): void;
+  /** The membership ends. */
+  clear(): void;
+}
+
+export type GroveTables = ReturnType<typeof createTables> & {
+  readonly follower?: VersionFollower | undefined;
+};
+
+export function createTables({ durable, relaxed }: Connections, reading: HistoryReading) {
+  const { cells, damage } = reading;
+  const membership = membershipTable(durable, reading);
+  return {
+    cells,
+    membership,
+    history: historyTable(durable, reading, membership.leaderKey),
+    params: paramsTable(durable, 'grove_params'),
+    facts: paramsTable(durable, 'grove_facts'),
+    messages: messagesTable(durable),
+    formerMembers: formerMembersTable(durable),
+    leadingKeys: leadingKeysTable(durable),
+    notes: notesTable(durable, damage),
+    peers: peersTable({ durable, relaxed }),
+    reports: reportsTable({ durable, relaxed }, damage),
+    parked: parkedPayloadsTable(durable, damage),
+    refused: refusedPayloadsTable({ durable, relaxed }),
+    evidence: forkEvidenceTable(durable, damage),
+    replaced: replacedTable(durable, damage),
+    floors: floorsTable(durable),
+    audit: auditTable(durable, damage),
+    /** The members the tables follow since the last commit of this process; null when not known. */
+    listed: { members: null as readonly Member[] | null },
+  };
+}
