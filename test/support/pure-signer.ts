@@ -1,6 +1,6 @@
 /** A node's signer in plain JavaScript. It opens secrets too, which takes more code than signing: the page does without. */
 
-import { type SeedSigner, signerOfSeed } from '../../src/protocol/crypto/ed25519.ts';
+import { signerOfSeed } from '../../src/protocol/crypto/ed25519.ts';
 import { type Agree, agreeWith } from '../../src/protocol/crypto/hpke.ts';
 import { decodeHex } from '../../src/protocol/encoding/hex.ts';
 import { agreementSecret } from '../../src/protocol/secrets/secret-values.ts';
@@ -10,7 +10,7 @@ export function agreementOfSeed(seed: Uint8Array): Agree {
 }
 
 /** Fits the signer port. */
-export interface PureSigner extends SeedSigner {
+export interface PureSigner extends ReturnType<typeof signerOfSeed> {
   agree(publicKey: Uint8Array): Uint8Array | null;
 }
 

@@ -15,24 +15,15 @@ hashes.sha512 ??= sha512;
 
 const groupOrder = Point.CURVE().n;
 
-/** Signs with one key. */
-export interface SeedSigner {
-  readonly publicKey: string;
-  readonly fingerprint: string;
-  sign(message: Uint8Array): string;
-  verify(signature: string, message: Uint8Array, publicKey: string): boolean;
-  sha256(message: Uint8Array): string;
-}
-
 /** A signer around a 32-byte RFC 8032 secret seed (64 hex digits). */
-export function signerOfSeed(seed: string): SeedSigner {
+export function signerOfSeed(seed: string) {
   assert(isHex(seed, 32), 'a seed is 64 hex digits');
   const secret = decodeHex(seed);
   const publicKey = encodeHex(getPublicKey(secret));
   return {
     publicKey,
     fingerprint: fingerprintOfKey(publicKey),
-    sign: (message) => encodeHex(sign(message, secret)),
+    sign: (message: Uint8Array) => encodeHex(sign(message, secret)),
     verify: verifyEd25519,
     sha256: sha256Hex,
   };

@@ -2,11 +2,13 @@
  * HPKE (RFC 9180) for one message in base mode: DHKEM(X25519, HKDF-SHA256), HKDF-SHA256, ChaCha20-Poly1305. The
  * curve, the cipher and the hash are the library's; its steps are the RFC's. A daemon puts a faster library behind `Sealing`.
  */
+
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js';
 import { ed25519, x25519 } from '@noble/curves/ed25519.js';
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { concatBytes, hexToBytes } from '@noble/hashes/utils.js';
+import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 
 /** The shared secret of the own private key and an X25519 public key; null for a key of small order. */
 export type Agree = (publicKey: Uint8Array) => Uint8Array | null;
@@ -105,6 +107,25 @@ export function hpkeOpen(
   } catch {
     return null;
   }
+}
+
+/** A message for the node with this Ed25519 key, in base64url. Null for a key of small order. */
+export function sealFor(
+  publicKey: string,
+  message: Uint8Array,
+  context: HpkeContext,
+  sealing: Sealing | Uint8Array,
+): string | null {
+  const sealed = hpkeSeal(montgomeryOf(publicKey), message, context, sealing);
+  return sealed && encodeBase64url(sealed);
+}
+
+export type Recipient = { readonly publicKey: string; readonly agree: Agree };
+
+/** The reverse of `sealFor`. Null when the text was altered or is for another key. */
+export function openSealed(text: string, context: HpkeContext, own: Recipient): Uint8Array | null {
+  const sealed = decodeBase64url(text);
+  return sealed && hpkeOpen(montgomeryOf(own.publicKey), sealed, context, (key) => own.agree(key));
 }
 
 type Hmac = Sealing['hmacSha256'];

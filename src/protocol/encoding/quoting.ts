@@ -10,7 +10,7 @@ export type Helper = (value: string) => Written;
 
 /** C0, DEL, C1 and the two separators that some readers take for a line end. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
-const breaksLine = /[\u{0}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}]/u;
+export const breaksLine = /[\u{0}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}]/u;
 const hiddenInJson = /[\u{7f}-\u{9f}\u{2028}\u{2029}\u{feff}]/gu;
 
 /** The same without tab and LF, and with the halves of a surrogate pair, which UTF-8 cannot carry. */

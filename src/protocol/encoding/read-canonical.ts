@@ -1,28 +1,27 @@
 /** Reads JSON that has to be in canonical form: the strict reader parses it, and printing the value again must give the same text. */
 import { type PayloadLimits, payloadLimits } from '../limits.ts';
-import type { Json } from '../types.ts';
+import type { Json, JsonObject } from '../types.ts';
 import { canonicalText } from './canonical.ts';
 import { decodeStrictly, parseStrictText } from './strict-json.ts';
 
-export type JsonObject = { readonly [key: string]: Json };
 type Limits = Pick<PayloadLimits, 'jsonValuesMax'>;
 
 // g[impl read.canonical]
 /** The object in these bytes; null when they are not canonical or hold what the strict reader refuses. */
 export function readCanonicalObject(bytes: Uint8Array, limits: Limits = payloadLimits): JsonObject | null {
-  return readPrinted(decodeStrictly(bytes), reprint, limits);
+  return readPrinted(decodeStrictly(bytes), limits);
 }
 
 /** The same for fields of an object, without the braces around them. */
 export function readCanonicalFields(bytes: Uint8Array, limits: Limits): JsonObject | null {
   const fields = decodeStrictly(bytes);
-  return fields === null ? null : readPrinted(`{${fields}}`, reprint, limits);
+  return fields === null ? null : readPrinted(`{${fields}}`, limits);
 }
 
-function readPrinted(text: string | null, print: (value: Json) => string, limits: Limits): JsonObject | null {
+function readPrinted(text: string | null, limits: Limits): JsonObject | null {
   if (text === null || !text.startsWith('{')) return null;
   const read = parseStrictText(text, limits);
-  return read.ok && print(read.value.value) === text ? (read.value.value as JsonObject) : null;
+  return read.ok && reprint(read.value.value) === text ? (read.value.value as JsonObject) : null;
 }
 
 /** With sorted fields and whole numbers the platform prints the canonical text, many times faster. */
@@ -34,7 +33,7 @@ function isInOrder(value: Json | undefined): boolean {
   if (typeof value === 'number') return Number.isSafeInteger(value);
   if (typeof value !== 'object' || value === null) return value !== undefined;
   if (Array.isArray(value)) return value.every(isInOrder);
-  const fields = value as { readonly [key: string]: Json };
+  const fields = value as JsonObject;
   let previous: string | null = null;
   for (const key in fields) {
     if ((previous !== null && key <= previous) || !isInOrder(fields[key])) return false;

@@ -10,7 +10,7 @@ import { printable } from '../encoding/printable.ts';
 import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { inviteCharactersMax, inviteInvitersMax, inviteNamesMax, pastedCharactersMax } from '../limits.ts';
 import { isFingerprint, isUuid } from '../payload/names.ts';
-import type { Json, Result } from '../types.ts';
+import type { Json, JsonObject, Result } from '../types.ts';
 
 interface Inviter {
   readonly address: string;
@@ -166,7 +166,7 @@ export function inviteFromParts(
   return check({ ...where, leader_fp: leaderFingerprint, leader_key: null, grove_id: null });
 }
 
-function toJson(invite: Invite): { readonly [key: string]: Json } {
+function toJson(invite: Invite): JsonObject {
   const { inviters, names = [], leader_fp, leader_key, grove_id, recovery_key } = invite;
   const plain = (some: readonly Inviter[]) =>
     some.map(({ address, fingerprint }) => ({ address, fingerprint }));
@@ -182,17 +182,8 @@ function toJson(invite: Invite): { readonly [key: string]: Json } {
 }
 
 /** The form alone. */
-function fromJson({
-  inviters,
-  names,
-  leader_fp,
-  leader_key,
-  grove_id,
-  recovery_key,
-  leader_dials,
-}: {
-  readonly [key: string]: Json;
-}): Invite | null {
+function fromJson(json: JsonObject): Invite | null {
+  const { inviters, names, leader_fp, leader_key, grove_id, recovery_key, leader_dials } = json;
   const where = invitersFromJson(inviters);
   const named = names === undefined ? [] : invitersFromJson(names);
   if (where === null || named === null || typeof leader_fp !== 'string') return null;
@@ -263,7 +254,7 @@ function check(invite: Invite): InviteResult {
   return { ok: true, value: invite };
 }
 
-function checksumOf(body: { readonly [key: string]: Json }): string {
+function checksumOf(body: JsonObject): string {
   return sha256Hex(canonicalBytes(body)).slice(0, checksumDigits);
 }
 

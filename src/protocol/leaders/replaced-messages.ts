@@ -4,13 +4,17 @@ import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { isSeq } from '../payload/payload.ts';
-import type { Json, ReplacedClaim, ReplacedMessage, ReplacedVerdict, SetAsideMessage } from '../types.ts';
+import type {
+  JsonObject,
+  ReplacedClaim,
+  ReplacedMessage,
+  ReplacedVerdict,
+  SetAsideMessage,
+} from '../types.ts';
 import type { GrantSigner } from './terms.ts';
 
 const memberSteps = ['asked', 'held', 'told'] as const;
 const leaderSteps = ['wanted', 'undone', 'settled'] as const;
-
-type JsonObject = { readonly [key: string]: Json };
 
 // g[impl message.replaced]
 /** Null for a malformed message; `unknown` for a step of a newer program. */

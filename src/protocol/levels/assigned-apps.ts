@@ -24,13 +24,11 @@ const appsAmong = memoized((values: readonly Value[]) => values.filter(isApp));
 type AssignedApps = ReadonlyMap<string, string>;
 
 /** By payload, which never changes: the members are judged far more often than a payload is published. */
-const lookups = new WeakMap<Payload, (fingerprint: string) => AssignedApps>();
+const lookupOf = memoized(lookupIn);
 
 /** An empty value exempts a member, and is left out. */
 export function assignedApps(payload: Payload, fingerprint: string): AssignedApps {
-  const lookup = lookups.get(payload) ?? lookupIn(payload);
-  lookups.set(payload, lookup);
-  return lookup(fingerprint);
+  return lookupOf(payload)(fingerprint);
 }
 
 const noApps: AssignedApps = new Map();
@@ -50,16 +48,15 @@ function lookupIn(payload: Payload): (fingerprint: string) => AssignedApps {
 }
 
 /** By the apps after and before. Members with the same levels share both, so a large grove has few pairs. */
-const arrivals = new WeakMap<AssignedApps, WeakMap<AssignedApps, AssignedApps>>();
+const arrivals = memoized((later: AssignedApps) =>
+  memoized(
+    (earlier: AssignedApps) => new Map([...later].filter(([name, value]) => earlier.get(name) !== value)),
+  ),
+);
 
 /** The definitions that are new or changed for a member. */
 export function arrivingApps(before: Payload, after: Payload, fingerprint: string): AssignedApps {
-  const [earlier, later] = [assignedApps(before, fingerprint), assignedApps(after, fingerprint)];
-  const known = arrivals.get(later) ?? new WeakMap<AssignedApps, AssignedApps>();
-  const arriving =
-    known.get(earlier) ?? new Map([...later].filter(([name, value]) => earlier.get(name) !== value));
-  arrivals.set(later, known.set(earlier, arriving));
-  return arriving;
+  return arrivals(assignedApps(after, fingerprint))(assignedApps(before, fingerprint));
 }
 
 /** The grove params that a value of the kind `app` follows. The parser of definitions is handed in, because it is no rule of the protocol. */

@@ -10,10 +10,20 @@ import { bakeSecondsMax, groupsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';
 import { isFingerprint, isName, isParamKind, labelProblem } from '../payload/names.ts';
 import { isSecret } from '../secrets/secrets.ts';
-import type { Group, Json, Levels, Member, Param, Payload, Place, Trial, Value } from '../types.ts';
+import type {
+  Group,
+  Json,
+  JsonObject,
+  Levels,
+  Member,
+  Param,
+  Payload,
+  Place,
+  Trial,
+  Value,
+} from '../types.ts';
 import { isBefore, isSealed, usesLevels, withLevels } from './places.ts';
 
-type JsonObject = { readonly [key: string]: Json };
 /** Reads name, kind and value of a plain param; null when one of them is wrong. */
 type ParamReader = (entry: JsonObject) => Param | null;
 

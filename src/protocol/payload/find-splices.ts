@@ -7,6 +7,7 @@
  *
  * A poor pairing makes a patch longer but never wrong, because every byte lies either in a pair or between two pairs.
  */
+import { dataViewOf } from '../encoding/bytes.ts';
 import { entriesOf, keyOf, type Range, textOf } from '../encoding/canonical-entries.ts';
 import { payloadSplicesMax } from '../limits.ts';
 import type { Splice } from '../types.ts';
@@ -31,7 +32,7 @@ export function diffCanonical(
   splicesMax = payloadSplicesMax,
 ): readonly Splice[] {
   const whole = { base: { start: 0, end: base.length }, next: { start: 0, end: next.length } };
-  const views = { base: viewOf(base), next: viewOf(next) };
+  const views = { base: dataViewOf(base), next: dataViewOf(next) };
   const changes = joinNearest(changesIn({ base, next, views }, whole), splicesMax);
   return changes.map((change) => [change.base.start, lengthOf(change.base), textOf(next, change.next)]);
 }
@@ -101,10 +102,6 @@ function differingPart({ base, next, views }: Bytes, pair: Pair): readonly Pair[
     nextEnd += 1;
   }
   return [{ base: { start, end }, next: { start: nextStart, end: nextEnd } }];
-}
-
-function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, length);
 }
 
 /** The number of equal bytes at the beginning. Nearly the whole payload is equal, so four bytes are compared at once. */

@@ -2,20 +2,21 @@
  * Functions on lists of fingerprints. A payload lists its members in ascending order, and all derived lists keep
  * this order, so that a binary search replaces an index.
  */
+import { memoized } from '../memoized.ts';
 import type { Payload } from '../types.ts';
 
-const fingerprints = new WeakMap<Payload['members'], readonly string[]>();
 /** The member list of the previous payload. Most payloads do not change the members and share this list. */
 let latest: readonly string[] = [];
 
-/** Fingerprints of a payload's members, ascending; the same list each time. */
-export function memberFingerprints({ members }: Pick<Payload, 'members'>): readonly string[] {
-  const known = fingerprints.get(members);
-  if (known !== undefined) return known;
+const fingerprintsOf = memoized((members: Payload['members']) => {
   const isLatest = members.length === latest.length && members.every(({ fp }, index) => fp === latest[index]);
   if (!isLatest) latest = members.map(({ fp }) => fp);
-  fingerprints.set(members, latest);
   return latest;
+});
+
+/** Fingerprints of a payload's members, ascending; the same list each time. */
+export function memberFingerprints({ members }: Pick<Payload, 'members'>): readonly string[] {
+  return fingerprintsOf(members);
 }
 
 /** Those of one ascending list that another does not hold. */

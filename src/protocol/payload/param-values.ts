@@ -1,13 +1,12 @@
 /** Checks whether a value fits the kind of a param. */
+
 import { exceedsBytes } from '../encoding/bytes.ts';
+import { breaksLine } from '../encoding/quoting.ts';
 import { paramValueBytesMax } from '../limits.ts';
 import type { ParamKind } from '../types.ts';
 import { isWellFormed } from './names.ts';
 import { readSignedApp } from './signed-app.ts';
 
-/** C0, DEL, C1, and the two separators that some programs take for a line end. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
-const breaksLine = /[\u{0}-\u{1f}\u{7f}-\u{9f}\u{2028}\u{2029}]/u;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
 const breaksText = /[\u{0}-\u{8}\u{b}-\u{1f}\u{7f}-\u{9f}]/u;
 /** One `@`, a domain of dotted labels, nothing that needs quoting: what mail programs agree on. */

@@ -40,18 +40,11 @@ export interface PayloadDiff {
 /** Compares by fingerprint and by name; null stands for a grove that was not there. Each list ascends. */
 export function diffPayloads(previous: Payload | null, next: Payload): PayloadDiff {
   // A payload that was drafted here or came as a patch shares an unchanged list.
-  const { membersAdded, membersRemoved, membersRelabelled } =
-    previous?.members === next.members ? sameMembers : diffMembers(previous?.members ?? [], next.members);
-  const { paramsSet, paramsUnset } = diffParams(previous?.params ?? [], next.params);
-  const { secretsSet, secretsUnset } = diffSecrets(previous, next);
+  const hasSameMembers = previous?.members === next.members;
   return {
-    membersAdded,
-    membersRemoved,
-    membersRelabelled,
-    paramsSet,
-    paramsUnset,
-    secretsSet,
-    secretsUnset,
+    ...(hasSameMembers ? sameMembers : diffMembers(previous?.members ?? [], next.members)),
+    ...diffParams(previous?.params ?? [], next.params),
+    ...diffSecrets(previous, next),
     ...(usesLevels(next) || (previous !== null && usesLevels(previous))
       ? { levels: diffLevels(previous, next) }
       : {}),

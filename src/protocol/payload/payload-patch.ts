@@ -8,7 +8,7 @@ import { sizeOf } from '../encoding/json-size.ts';
 import { readCanonicalFields, readCanonicalObject } from '../encoding/read-canonical.ts';
 import { isCount } from '../encoding/strict-json.ts';
 import { type PayloadLimits, payloadLimits, payloadSplicesMax } from '../limits.ts';
-import type { Json, Splice } from '../types.ts';
+import type { Json, JsonObject, Splice } from '../types.ts';
 
 export { diffCanonical } from './find-splices.ts';
 
@@ -31,7 +31,6 @@ export function applySplices(
   return length > payloadBytesMax ? null : joinBytes(pieces);
 }
 
-type JsonObject = { readonly [key: string]: Json };
 type Base = { readonly canonical: Uint8Array; readonly payload: JsonObject };
 
 /**

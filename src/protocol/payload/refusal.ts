@@ -1,15 +1,11 @@
 /** The verdict with which a draft refuses a change, and a method a request. */
-import type { ErrorCode, Json, Refusal } from '../types.ts';
+import type { ErrorCode, JsonObject, Refusal } from '../types.ts';
 
 export interface Refused {
   readonly ok: false;
   readonly reason: Refusal;
 }
 
-export function refuse(
-  code: ErrorCode,
-  message: string,
-  details?: { readonly [key: string]: Json },
-): Refused {
+export function refuse(code: ErrorCode, message: string, details?: JsonObject): Refused {
   return { ok: false, reason: details === undefined ? { code, message } : { code, message, details } };
 }

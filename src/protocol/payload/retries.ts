@@ -19,10 +19,8 @@ import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readableValues } from '../levels/member-values.ts';
 import { withOnly } from '../levels/narrowed.ts';
 import { integerMax } from '../limits.ts';
-import type { Json, Payload, Retry, RetryScope, Succession, VersionId } from '../types.ts';
+import type { Json, JsonObject, Payload, Retry, RetryScope, Succession, VersionId } from '../types.ts';
 import { isName, labelProblem } from './names.ts';
-
-type JsonObject = { readonly [key: string]: Json };
 
 /** Requests of each kind in one payload. Beyond this number the oldest request is dropped. */
 export const retriesMax = 64;

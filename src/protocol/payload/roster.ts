@@ -21,12 +21,10 @@ import { isHex } from '../encoding/hex.ts';
 import { isCount, isObject } from '../encoding/strict-json.ts';
 import { pinsOf, readSuccession, verifyTerms, versionOf } from '../leaders/terms.ts';
 import { isCapacity } from '../limits.ts';
-import type { Json, Payload } from '../types.ts';
+import type { Json, JsonObject, Payload } from '../types.ts';
 import { capacityOf } from './capacity.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
 import { isLater } from './payload-order.ts';
-
-type JsonObject = { readonly [key: string]: Json };
 
 export interface RosterMessage {
   readonly type: 'roster';

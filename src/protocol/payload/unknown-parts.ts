@@ -8,14 +8,13 @@ import { fewOf } from '../encoding/few-of.ts';
 import { printable } from '../encoding/printable.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { levelFields, unknownLevels } from '../levels/level-fields.ts';
+import { memoized } from '../memoized.ts';
 import { readSecrets } from '../secrets/secrets.ts';
-import type { Json } from '../types.ts';
+import type { Json, JsonObject } from '../types.ts';
 import { readCapacity } from './capacity.ts';
 import { isParamKind } from './names.ts';
 import { payloadView } from './payload.ts';
 import { readRetries } from './retries.ts';
-
-type JsonObject = { readonly [key: string]: Json };
 
 const payloadFields = [
   'grove_id',
@@ -47,15 +46,14 @@ const secretFields = ['name', 'kind', 'seq', 'value', 'for', 'keys'];
 const namedMax = 5;
 const partCharactersMax = 64;
 
-/** Results by payload object, which never changes: the status asks each time it is read. */
-const listed = new WeakMap<JsonObject, readonly string[]>();
 const listedOfLists = new WeakMap<readonly Json[], ReadonlySet<string>>();
 
 // g[impl payload.upgrade-needed]
-/** The unknown fields, kinds and secrets of an accepted payload, each once, as text for operators. Empty: all is known. */
-export function unknownParts(payload: JsonObject): readonly string[] {
-  const known = listed.get(payload);
-  if (known !== undefined) return known;
+/**
+ * The unknown fields, kinds and secrets of an accepted payload, each once, as text for operators. Empty: all is known.
+ * Cached by the payload object, which never changes: the status asks each time it is read.
+ */
+export const unknownParts = memoized((payload: JsonObject): readonly string[] => {
   const parts = new Set(unknownFields(payload, payloadFields).map((field) => `field ${field}`));
   for (const [list, fields] of Object.entries(entryFields)) {
     const entries = payload[list];
@@ -66,10 +64,8 @@ export function unknownParts(payload: JsonObject): readonly string[] {
     for (const part of unknownLevels(payload, payloadView(payload))) parts.add(part);
   if (readRetries(payload) === null) parts.add('field retries');
   if (!isCapacityKnown(payload)) parts.add('field capacity');
-  const texts = [...parts].map((part) => printable(part, partCharactersMax));
-  listed.set(payload, texts);
-  return texts;
-}
+  return [...parts].map((part) => printable(part, partCharactersMax));
+});
 
 /** The parts as the end of a sentence, at most five of them by name. */
 export function describeUnknownParts(parts: readonly string[]): string {

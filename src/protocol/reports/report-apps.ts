@@ -207,14 +207,8 @@ export function stateFieldsOf(report: ReportFields | Pick<ReportFacts, 'seq'>): 
   return attachedStates(report) ?? report;
 }
 
-const known = new WeakMap<object, ListedApps | null>();
-
 /** Null for a report without a list of apps. */
-export function listedAppsOf(report: Pick<ReportFacts, 'seq'>): ListedApps | null {
-  const listed = known.get(report) ?? readList(report, report.seq);
-  known.set(report, listed);
-  return listed;
-}
+export const listedAppsOf = memoized((report: Pick<ReportFacts, 'seq'>) => readList(report, report.seq));
 
 export function listedApp(
   report: Pick<ReportFacts, 'seq'> | undefined,

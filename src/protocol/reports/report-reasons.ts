@@ -2,8 +2,7 @@
  * Seals the reason of a failure for the leader. Other members forward and store a report, and the output of a command can say more
  * about a site than they should know. The seal names the author and the app, so no member can pass off another's reason as its own.
  */
-import { type Agree, hpkeOpen, hpkeSeal, montgomeryOf, type Sealing } from '../crypto/hpke.ts';
-import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
+import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
 import type { ListedApp } from './report-apps.ts';
@@ -77,19 +76,12 @@ export function sealReason(
   leaderKey: string,
   sealing: Sealing | Uint8Array,
 ): string | null {
-  const sealed = hpkeSeal(montgomeryOf(leaderKey), utf8Bytes(text), contextOf(place), sealing);
-  return sealed && encodeBase64url(sealed);
+  return sealFor(leaderKey, utf8Bytes(text), contextOf(place), sealing);
 }
 
 /** Null for a reason that was sealed for another key. The text comes from a member, and may have any character. */
-export function openReason(
-  text: string,
-  place: ReasonPlace,
-  own: { readonly publicKey: string; readonly agree: Agree },
-): string | null {
-  const sealed = decodeBase64url(text);
-  const plain =
-    sealed && hpkeOpen(montgomeryOf(own.publicKey), sealed, contextOf(place), (key) => own.agree(key));
+export function openReason(text: string, place: ReasonPlace, own: Recipient): string | null {
+  const plain = openSealed(text, contextOf(place), own);
   return plain && new TextDecoder().decode(plain.subarray(-sealedBytesMax));
 }
 

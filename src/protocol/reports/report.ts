@@ -12,13 +12,12 @@ import { isHex } from '../encoding/hex.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { reportBytesMax, reportLostMax, reportProblemsMax } from '../limits.ts';
+import { memoized } from '../memoized.ts';
 import { isFingerprint, isUuid } from '../payload/names.ts';
-import type { Json, Report, ReportFacts } from '../types.ts';
+import type { Json, JsonObject, Report, ReportFacts } from '../types.ts';
 import { chunksOf, withChunks } from './report-attachments.ts';
 import type { OwnDetails } from './report-details.ts';
 import { detailFields } from './report-layout.ts';
-
-type JsonObject = { readonly [key: string]: Json };
 
 // g[impl report.signed]
 export function signReport(
@@ -72,16 +71,8 @@ export function readReport(value: Json): Report | null {
   return utf8Length(reportText(report)) <= reportBytesMax ? report : null;
 }
 
-const texts = new WeakMap<Report, string>();
-
 /** The report as JSON. It is printed once, to be measured, handed on and stored. */
-export function reportText(report: Report): string {
-  const known = texts.get(report);
-  if (known !== undefined) return known;
-  const text = JSON.stringify(report);
-  texts.set(report, text);
-  return text;
-}
+export const reportText = memoized((report: Report) => JSON.stringify(report));
 
 function isListOf(value: Json | undefined, most: number, isOne: (item: Json) => boolean): boolean {
   return Array.isArray(value) && value.length <= most && value.every(isOne);

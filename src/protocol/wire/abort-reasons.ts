@@ -1,6 +1,7 @@
 /** The reasons of an `abort` message: how they are read, written and shown. */
 
 import { printable } from '../encoding/printable.ts';
+import { isObject } from '../encoding/strict-json.ts';
 import { peerTextCharactersMax } from '../limits.ts';
 import type { AbortReason, Json, KnownAbortReason, OtherAbortReason } from '../types.ts';
 
@@ -30,7 +31,7 @@ export function parseAbortReason(value: Json | undefined): AbortReason | null {
       }
     );
   }
-  if (typeof value !== 'object' || value === null || Array.isArray(value) || !('other' in value)) return null;
+  if (!isObject(value)) return null;
   const { other } = value;
   return typeof other === 'string' ? { other: printable(other, peerTextCharactersMax) } : null;
 }

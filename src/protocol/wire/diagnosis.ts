@@ -5,7 +5,7 @@
  * along a route that the leader names: `open` to the member, its `challenge` back, `run` with that challenge, and the sealed `answer`.
  * The challenge makes a replayed request useless without any clock or stored state, and shows quickly whether the member is there.
  */
-import { type Agree, hpkeOpen, hpkeSeal, montgomeryOf, type Sealing } from '../crypto/hpke.ts';
+import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
 import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
 import {
   type PayloadSigner,
@@ -13,7 +13,6 @@ import {
   signatureDomains,
   signedBytes,
 } from '../crypto/signing.ts';
-import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { isHex } from '../encoding/hex.ts';
 import { printable } from '../encoding/printable.ts';
@@ -152,24 +151,14 @@ export function sealDiagnosis(
   sealing: Sealing | Uint8Array,
 ): string {
   const { output, ...head } = result.ok ? result.value : { output: '', refusal: result.reason };
-  const sealed = hpkeSeal(
-    montgomeryOf(run.key),
-    utf8Bytes(`${JSON.stringify(head)}\n${output}`),
-    contextOf(run),
-    sealing,
-  );
+  const sealed = sealFor(run.key, utf8Bytes(`${JSON.stringify(head)}\n${output}`), contextOf(run), sealing);
   if (sealed === null) throw new Error("the leader's key is of small order");
-  return encodeBase64url(sealed);
+  return sealed;
 }
 
 /** Null for an answer that cannot be opened or read. */
-export function openDiagnosis(
-  answer: DiagnosisMessage,
-  own: { readonly publicKey: string; readonly agree: Agree },
-): DiagnosisResult | null {
-  const sealed = decodeBase64url(answer.body);
-  const plain =
-    sealed && hpkeOpen(montgomeryOf(own.publicKey), sealed, contextOf(answer), (key) => own.agree(key));
+export function openDiagnosis(answer: DiagnosisMessage, own: Recipient): DiagnosisResult | null {
+  const plain = openSealed(answer.body, contextOf(answer), own);
   if (plain === null) return null;
   const headBytes = plain.indexOf(0x0a) + 1;
   const head = parseStrictJson(plain.subarray(0, headBytes));

@@ -1,5 +1,7 @@
 /** Calls `detailFields` with a list of apps alone. */
-import { type DetailFields, detailFields, type OwnApps } from '../../../src/protocol/index.ts';
+
+import { detailFields, type OwnApps } from '../../../src/protocol/index.ts';
+import type { JsonObject } from '../../../src/protocol/types.ts';
 
 /** The room that the fields of an empty, cut list need. */
 export const appFieldsBytesMin = ',"runs":"","runs_cut":9999'.length;
@@ -7,7 +9,7 @@ export const appFieldsBytesMin = ',"runs":"","runs_cut":9999'.length;
 const listFields = ['runs', 'runs_cut', 'host', 'addr', 'reasons'];
 
 /** The fields of a report that list its apps, as far as they fit. */
-export function appFields(listed: OwnApps, bytesMax: number): DetailFields {
+export function appFields(listed: OwnApps, bytesMax: number): JsonObject {
   if (bytesMax < appFieldsBytesMin) return {};
   const node = { program: '', boot: '', conflicts: [], troubles: [], follows: [], takesSeconds: 0 };
   const nodeBytes = JSON.stringify(detailFields(node, Number.POSITIVE_INFINITY)).length;
