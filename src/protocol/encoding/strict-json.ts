@@ -93,9 +93,14 @@ function refuse(
   return { ok: false, reason: { code, message, at } };
 }
 
-/** What a step returns after it noted a refusal; every caller passes it on. */
-const refused = Symbol('refused');
-type Step<Value> = Value | typeof refused;
+/** Ends the reading at any depth. Only `Reader.read` catches it. */
+class Refused {
+  readonly refusal: JsonRefusal;
+
+  constructor(refusal: JsonRefusal) {
+    this.refusal = refusal;
+  }
+}
 
 const quote = 0x22;
 const comma = 0x2c;
@@ -135,7 +140,6 @@ class Reader {
   private position = 0;
   private values = 0;
   private nonce: string | null = null;
-  private refusal: JsonRefusal | null = null;
 
   constructor(text: string, nonceAsDigits: boolean, limits: Limits) {
     this.valuesMax = limits.jsonValuesMax;
@@ -145,29 +149,26 @@ class Reader {
   }
 
   read(): Result<JsonWithNonce, JsonRefusal> {
-    let value = this.readValue(1);
-    this.skipSpace();
-    if (value !== refused && this.position < this.text.length)
-      value = this.fail('syntax', 'text after the value');
-    if (value === refused) {
-      return {
-        ok: false,
-        reason: this.refusal ?? { code: 'syntax', message: 'unreadable', at: this.position },
-      };
+    try {
+      const value = this.readValue(1);
+      this.skipSpace();
+      if (this.position < this.text.length) this.fail('syntax', 'text after the value');
+      return { ok: true, value: { value, nonce: this.nonce } };
+    } catch (error) {
+      if (error instanceof Refused) return { ok: false, reason: error.refusal };
+      throw error;
     }
-    return { ok: true, value: { value, nonce: this.nonce } };
   }
 
-  private readValue(depth: number): Step<Json> {
+  private readValue(depth: number): Json {
     this.skipSpace();
     this.values += 1;
-    if (this.values > this.valuesMax)
-      return this.fail('too_many_values', `more than ${this.valuesMax} values`);
+    if (this.values > this.valuesMax) this.fail('too_many_values', `more than ${this.valuesMax} values`);
     const unit = this.text.charCodeAt(this.position);
     if (unit === quote) return this.readString();
     if (unit === minus || (unit >= digitZero && unit <= digitNine)) return this.readNumber();
     if (unit === openBrace || unit === openBracket) {
-      if (depth > jsonDepthMax) return this.fail('too_deep', `nested more than ${jsonDepthMax} deep`);
+      if (depth > jsonDepthMax) this.fail('too_deep', `nested more than ${jsonDepthMax} deep`);
       return unit === openBrace ? this.readObject(depth) : this.readArray(depth);
     }
     for (const [word, value] of literals) {
@@ -176,61 +177,46 @@ class Reader {
         return value;
       }
     }
-    return this.fail('syntax', 'a value was expected');
+    this.fail('syntax', 'a value was expected');
   }
 
-  private readObject(depth: number): Step<Json> {
+  private readObject(depth: number): Json {
     const object: { [key: string]: Json } = {};
     this.position += 1;
     if (this.takesClosing(closeBrace)) return object;
     for (;;) {
       this.skipSpace();
-      if (this.text.charCodeAt(this.position) !== quote) return this.fail('syntax', 'a key was expected');
+      if (this.text.charCodeAt(this.position) !== quote) this.fail('syntax', 'a key was expected');
       const keyAt = this.position;
       const key = this.readString();
-      if (key === refused) return refused;
-      if (this.forbiddenKeys.has(key))
-        return this.fail('forbidden_key', `the key ${key} is not allowed`, keyAt);
+      if (this.forbiddenKeys.has(key)) this.fail('forbidden_key', `the key ${key} is not allowed`, keyAt);
       const takesNonce = this.nonceAsDigits && depth === 1 && key === 'nonce';
       if (Object.hasOwn(object, key) || (takesNonce && this.nonce !== null)) {
-        return this.fail('duplicate_key', 'a key appears twice in one object', keyAt);
+        this.fail('duplicate_key', 'a key appears twice in one object', keyAt);
       }
       this.skipSpace();
-      if (this.text.charCodeAt(this.position) !== colon) return this.fail('syntax', 'a colon was expected');
+      if (this.text.charCodeAt(this.position) !== colon) this.fail('syntax', 'a colon was expected');
       this.position += 1;
-      if (takesNonce && this.readNonce()) {
-        if (this.nonce === null) return refused;
-      } else {
-        const value = this.readValue(depth + 1);
-        if (value === refused) return refused;
-        object[key] = value;
-      }
-      const more = this.readSeparator(closeBrace);
-      if (more === refused) return refused;
-      if (!more) return object;
+      if (!takesNonce || !this.readNonce()) object[key] = this.readValue(depth + 1);
+      if (!this.readSeparator(closeBrace)) return object;
     }
   }
 
-  private readArray(depth: number): Step<Json> {
+  private readArray(depth: number): Json {
     const list: Json[] = [];
     this.position += 1;
     if (this.takesClosing(closeBracket)) return list;
     for (;;) {
-      const value = this.readValue(depth + 1);
-      if (value === refused) return refused;
-      list.push(value);
-      const more = this.readSeparator(closeBracket);
-      if (more === refused) return refused;
-      if (!more) return list;
+      list.push(this.readValue(depth + 1));
+      if (!this.readSeparator(closeBracket)) return list;
     }
   }
 
   /** True after a comma, false after the closing bracket. */
-  private readSeparator(closing: number): Step<boolean> {
+  private readSeparator(closing: number): boolean {
     this.skipSpace();
     const unit = this.text.charCodeAt(this.position);
-    if (unit !== comma && unit !== closing)
-      return this.fail('syntax', 'a comma or a closing bracket was expected');
+    if (unit !== comma && unit !== closing) this.fail('syntax', 'a comma or a closing bracket was expected');
     this.position += 1;
     return unit === comma;
   }
@@ -242,7 +228,7 @@ class Reader {
     return true;
   }
 
-  /** True when a number stood here, with its digits in `nonce`, or null there when it was refused. */
+  /** True when a number stood here, with its digits in `nonce`. */
   private readNonce(): boolean {
     this.skipSpace();
     const unit = this.text.charCodeAt(this.position);
@@ -250,41 +236,36 @@ class Reader {
     const start = this.position;
     this.values += 1;
     const digits = this.readInteger();
-    if (digits !== refused) {
-      if (digits.length > nonceDigitsMax || unit === minus)
-        this.fail('number', 'the nonce is out of range', start);
-      else this.nonce = digits;
-    }
+    if (digits.length > nonceDigitsMax || unit === minus)
+      this.fail('number', 'the nonce is out of range', start);
+    this.nonce = digits;
     return true;
   }
 
-  private readNumber(): Step<number> {
+  private readNumber(): number {
     const start = this.position;
     const digits = this.readInteger();
-    if (digits === refused) return refused;
     const value = Number(digits);
-    if (digits === '-0') return this.fail('number', 'minus zero is not a whole number', start);
-    if (value > integerMax || value < -integerMax)
-      return this.fail('number', 'a number is out of range', start);
+    if (digits === '-0') this.fail('number', 'minus zero is not a whole number', start);
+    if (value > integerMax || value < -integerMax) this.fail('number', 'a number is out of range', start);
     return value;
   }
 
-  private readInteger(): Step<string> {
+  private readInteger(): string {
     const start = this.position;
     if (this.text.charCodeAt(this.position) === minus) this.position += 1;
     const first = this.position;
     while (isDigit(this.text.charCodeAt(this.position))) this.position += 1;
-    if (this.position === first) return this.fail('syntax', 'a digit was expected');
+    if (this.position === first) this.fail('syntax', 'a digit was expected');
     if (this.text.charCodeAt(first) === digitZero && this.position > first + 1) {
-      return this.fail('syntax', 'a number begins with zero', start);
+      this.fail('syntax', 'a number begins with zero', start);
     }
     const next = this.text.charAt(this.position);
-    if (next === '.' || next === 'e' || next === 'E')
-      return this.fail('number', 'a number is not whole', start);
+    if (next === '.' || next === 'e' || next === 'E') this.fail('number', 'a number is not whole', start);
     return this.text.slice(start, this.position);
   }
 
-  private readString(): Step<string> {
+  private readString(): string {
     const { text } = this;
     const start = this.position;
     let runStart = start + 1;
@@ -297,10 +278,9 @@ class Reader {
       const unit = text.charCodeAt(index);
       if (unit === quote) break;
       if (unit !== backslash)
-        return this.fail('syntax', 'a string holds a control character or does not end', index);
+        this.fail('syntax', 'a string holds a control character or does not end', index);
       this.position = index;
       const character = this.readEscape();
-      if (character === refused) return refused;
       value += text.slice(runStart, index) + character;
       escaped = true;
       index = this.position;
@@ -309,21 +289,20 @@ class Reader {
     this.position = index + 1;
     value = escaped ? value + text.slice(runStart, index) : text.slice(runStart, index);
     // The decoder lets no lone surrogate through: only an escape can have written one.
-    if (escaped && loneSurrogate.test(value))
-      return this.fail('lone_surrogate', 'half a surrogate pair', start);
+    if (escaped && loneSurrogate.test(value)) this.fail('lone_surrogate', 'half a surrogate pair', start);
     return value;
   }
 
-  private readEscape(): Step<string> {
+  private readEscape(): string {
     const letter = this.text.charAt(this.position + 1);
     if (letter === 'u') {
       const digits = this.text.slice(this.position + 2, this.position + 6);
-      if (!/^[0-9a-fA-F]{4}$/.test(digits)) return this.fail('syntax', 'an escape needs four hex digits');
+      if (!/^[0-9a-fA-F]{4}$/.test(digits)) this.fail('syntax', 'an escape needs four hex digits');
       this.position += 6;
       return String.fromCharCode(Number.parseInt(digits, 16));
     }
     const character = Object.hasOwn(escapes, letter) ? escapes[letter] : undefined;
-    if (character === undefined) return this.fail('syntax', 'an unknown escape');
+    if (character === undefined) this.fail('syntax', 'an unknown escape');
     this.position += 2;
     return character;
   }
@@ -336,9 +315,8 @@ class Reader {
     }
   }
 
-  private fail(code: JsonRefusalCode, message: string, at: number = this.position): typeof refused {
-    this.refusal ??= { code, message, at };
-    return refused;
+  private fail(code: JsonRefusalCode, message: string, at: number = this.position): never {
+    throw new Refused({ code, message, at });
   }
 }
 
