@@ -8,7 +8,7 @@ import { columnsToSigned, type SignedColumns, signedToColumns, versionFrom } fro
 import { type Writes, write } from './write-needs.ts';
 
 type ParkedColumns = SignedColumns &
-  Omit<ParkedPayload, 'signed' | 'line'> & { readonly line: string | null };
+  Omit<ParkedPayload, 'signed' | 'termChain'> & { readonly line: string | null };
 
 export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<'park'> {
   /** Part of a payload's transaction: what it applies or overtakes no longer waits. */

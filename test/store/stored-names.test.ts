@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { revocationReportersNote } from '../../actors/payloads/stored-grove.ts';
 import { rejoinRouteNote } from '../../src/ports/store-care.ts';
 import { confirmedVersion } from '../../src/protocol/index.ts';
-import { recoveryStateOf } from '../../src/store/healing/recovery-state.ts';
+import { recoveryStateOf } from '../../src/store/healing/current-state.ts';
 import { openStore } from '../../src/store/index.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { withDatabase } from '../support/migrated-database.ts';

@@ -1,6 +1,6 @@
 /** All that deploying gives the node's store: its tables, and the apps in the node's recovery file. */
-import type { OpenDatabase, StoreExtension } from '../../store/extension.ts';
-import { type NodeStore, type OpenStoreOptions, openStore } from '../../store/open-store.ts';
+import type { NodeStore, OpenDatabase, StoreExtension } from '../../store/node-store.ts';
+import { type OpenStoreOptions, openStore } from '../../store/open-store.ts';
 import { reads } from '../../store/write-needs.ts';
 import { lostAppsNote } from '../apps/ports/recorded-app.ts';
 import { retriesWriter } from '../apps/store/app-safety.ts';

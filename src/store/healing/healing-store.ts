@@ -14,9 +14,8 @@ import type { PayloadCommit } from '../../ports/store.ts';
 import type { StoreCare, StoreCondition, StoreNews } from '../../ports/store-care.ts';
 import { backOffMs, errorText, formatTimestamp } from '../../protocol/index.ts';
 import { findDamage } from '../copy-database.ts';
-import type { StoreExtension } from '../extension.ts';
 import type { StoreLog } from '../log.ts';
-import type { NodeStore } from '../open-store.ts';
+import type { NodeStore, StoreExtension } from '../node-store.ts';
 import {
   isReadError,
   mayBeDamage,

@@ -14,21 +14,17 @@ import { isError } from '../../protocol/index.ts';
 import { Connection, withConnection } from '../database.ts';
 import { databaseName } from '../database-files.ts';
 import { type DirectoryLock, lockDirectory } from '../lock.ts';
-import { type NodeStore, type OpenStoreOptions, openStore } from '../open-store.ts';
+import type { NodeStore } from '../node-store.ts';
+import { type OpenStoreOptions, openStore } from '../open-store.ts';
 import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from '../store-error.ts';
+import { recoveryStateOf } from './current-state.ts';
 import { deleteDamagedCopies, deleteUnusedDatabase, replaceDatabase } from './damaged-files.ts';
 import { type DiskReserve, withRewoundLog } from './disk-reserve.ts';
 import { accessError, readError } from './file-access.ts';
 import { hasOpenLoss, heal } from './heal.ts';
 import { isLogHeaderLost, logBytes, reuseLog } from './log-file.ts';
 import type { RecoveryFile } from './recovery-file.ts';
-import {
-  type HealableState,
-  hasExtensionState,
-  hasLocalState,
-  isHealable,
-  recoveryStateOf,
-} from './recovery-state.ts';
+import { type HealableState, hasExtensionState, hasLocalState, isHealable } from './recovery-state.ts';
 import { incidentId, restoreLeader } from './restore-state.ts';
 import { settleLog } from './stale-log.ts';
 

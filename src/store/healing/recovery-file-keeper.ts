@@ -15,14 +15,14 @@ import type { Clock } from '../../ports/clock.ts';
 import { recordSerialNote } from '../../ports/index.ts';
 import type { PayloadCommit } from '../../ports/store.ts';
 import { backOffMs } from '../../protocol/index.ts';
-import type { StoreExtension } from '../extension.ts';
 import type { StoreLog } from '../log.ts';
-import type { NodeStore } from '../open-store.ts';
+import type { NodeStore, StoreExtension } from '../node-store.ts';
 import { StoreError, toStoreError, withRereads } from '../store-error.ts';
+import { recoveryStateOf } from './current-state.ts';
 import { withRewoundLog } from './disk-reserve.ts';
 import { flushLog, logBytes } from './log-file.ts';
 import { type HostState, type RecoveryFile, readRecoveryCopies, writeRecoveryFile } from './recovery-file.ts';
-import { hasLocalState, recoveryStateOf } from './recovery-state.ts';
+import { hasLocalState } from './recovery-state.ts';
 
 interface KeeperParts {
   readonly directory: string;

@@ -1,13 +1,33 @@
-/** What another layer gives the store: its tables in the database, and its part of the node's recovery file. */
-import type { Healing, NotesAccess } from '../ports/index.ts';
+/** The open store of a node, and what another layer gives it. */
+
+import type { EnrolmentStore, GroveRepair, GroveStore, Healing, NotesAccess } from '../ports/index.ts';
 import type { DamageReport } from './damage.ts';
 import type { Connections } from './database.ts';
 import type { VersionFollower } from './grove-tables.ts';
+import type { DatabaseSpace } from './healing/database-space.ts';
+import type { Recording } from './healing/recording.ts';
 import type { HealableState, LeaderState, LocalState } from './healing/recovery-state.ts';
-import type { NodeStore } from './open-store.ts';
+import type { OperatorKeyStore } from './operator-keys.ts';
 import type { ParamsTable } from './params.ts';
 import type { Declared } from './write-needs.ts';
 
+export interface NodeTables extends Omit<GroveStore, 'care' | 'close' | 'wasInterrupted'> {
+  readonly operatorKeys: OperatorKeyStore;
+  readonly enrolments: EnrolmentStore;
+}
+
+export type NodeStore = GroveStore &
+  NodeTables & {
+    readonly extension: StoreExtension | undefined;
+    readonly recording: Recording;
+    readonly space: DatabaseSpace;
+    /** The whole database as it is now: a backup, to open another one in memory from. */
+    image(): Uint8Array;
+    /** Null when nothing was damaged. */
+    readonly repaired: GroveRepair | null;
+  };
+
+/** Another layer's tables in the database, and its part of the node's recovery file. */
 export interface StoreExtension<Tables extends object = object> {
   /** `tables` become members of the store. */
   open(database: OpenDatabase): { readonly tables: Declared<Tables>; readonly follower: VersionFollower };
