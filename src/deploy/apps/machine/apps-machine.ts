@@ -216,7 +216,7 @@ export const appsMachine = base
     },
   });
 
-/** The apps's event for the supervisor's news. */
+/** The apps actor's event for the supervisor's news. */
 export function appsEventOf(news: ChildNews): SupervisorToApps | null {
   if (news.type !== 'values.changed') return null;
   const mayAssign = news.names.some((name) => appOfParam(name) !== null);

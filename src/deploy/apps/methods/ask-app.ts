@@ -45,7 +45,7 @@ export async function askApp(
     // i[impl apps.audit]
     recordAudit(node, { actor, method: `app.${ask.what}`, summary: summaryOfAsk(app, ask) });
     // g[impl healing.before-answer]
-    // Skip the record for the node's own requests: it applies a directory of definitions at each start, which would cost a
+    // Skip the recovery file for the node's own requests: it applies a directory of definitions at each start, which would cost a
     // write per file.
     if (actor.kind !== 'node') await node.store.care.saveRecoveryFile();
     return outcome;
