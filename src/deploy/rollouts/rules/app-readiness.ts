@@ -11,7 +11,7 @@ type Heard = { readonly report: Report; readonly heardMs: number; readonly since
 
 type AppObstacle = 'no-signers';
 
-/** Null when the author of the report can run signed apps. A program that sends no reports cannot. */
+/** Null when a report says that its author can run signed apps. */
 export function appObstacle(report: Report | undefined): AppObstacle | null {
   return hasFeature(report, 'signed-apps') ? null : 'no-signers';
 }

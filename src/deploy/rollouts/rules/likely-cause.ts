@@ -137,7 +137,7 @@ export function lossSuspects(
     heard !== null && isKnownVersion && hasPassed(heard.report) ? heard.report.seq : (heard?.passedSeq ?? 0);
   const suspects = versions.filter(({ seq, publishedMs }, index) => {
     const previousMs = versions[index - 1]?.publishedMs ?? publishedMs;
-    // A program without reports was heard for as long as its link lasted, so only its last version is a suspect.
+    // A member whose report never came was heard for as long as its link lasted, so only its last version is a suspect.
     const wasHeard =
       heard === null ? seq === lostAfter.seq : heard.report.seq >= seq - 1 || heard.heardMs >= previousMs;
     const isJustBefore = (sinceMs ?? publishedMs) - publishedMs < justBeforeMs + takesMs;
