@@ -136,13 +136,9 @@ function listen(
 function urlHost(ip: string, hosts: readonly string[], tls: boolean): string {
   const [name] = hosts;
   if (tls && name !== undefined) return name;
-  if (parseAddress(bracketed(ip, 1))?.kind === 'unspecified')
-    return ip.includes(':') && hasIpv6() ? '[::1]' : '127.0.0.1';
-  return ip.includes(':') ? `[${ip}]` : ip;
-}
-
-function bracketed(ip: string, port: number): string {
-  return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`;
+  const host = ip.includes(':') ? `[${ip}]` : ip;
+  if (parseAddress(`${host}:1`)?.kind !== 'unspecified') return host;
+  return ip.includes(':') && hasIpv6() ? '[::1]' : '127.0.0.1';
 }
 
 function splitAddress(address: string): { readonly ip: string; readonly port: number } {

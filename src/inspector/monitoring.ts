@@ -15,7 +15,7 @@ export async function answerMonitoring(
 ): Promise<void> {
   const { method } = response.req;
   if (method !== 'GET' && method !== 'HEAD') {
-    return refuseRequest(response, 405, 'this path is only read', 'invalid_request');
+    return refuseRequest(response, 405, 'this path is only read');
   }
   if (path === '/metrics') {
     const { text, type } = await metrics.render();

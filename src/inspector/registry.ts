@@ -1,5 +1,5 @@
 /**
- * Defines the metrics. Their values are read at each scrape. Only members and apps in trouble have series of
+ * Defines the metrics. Each scrape gets a registry of its own. Only members and apps in trouble have series of
  * their own, so the number of series does not grow with a healthy grove.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
@@ -22,12 +22,12 @@ export interface MetricsParts {
 
 interface MetricValues {
   readonly counts: ReadonlyMap<string, number>;
-  /** Status and rollout are read once for each scrape. */
-  readonly status: () => GroveStatus;
-  readonly rollout: () => RolloutCounts | null;
-  readonly troubles?: () => FleetTroubles | undefined;
-  readonly lag: () => number;
-  readonly busyShare: () => number;
+  readonly status: GroveStatus;
+  /** Null on other nodes than the leader. */
+  readonly rollout: RolloutCounts | null;
+  readonly troubles: FleetTroubles | undefined;
+  readonly lagSeconds: number;
+  readonly busyShare: number;
   /** Since the Unix epoch. */
   readonly startedSeconds: number;
 }
@@ -58,219 +58,130 @@ const statuses: { readonly [State in MemberStatus['state']]: true } = {
 /** Names follow https://prometheus.io/docs/practices/naming: base units, `_total` for what only rises, `_info` for facts. */
 export function createRegistry(parts: MetricsParts, values: MetricValues): Registry {
   const registry = new Registry();
-  const gauge: Add = (name, help, read) => {
-    new Gauge({ name, help, registers: [registry], collect: gaugeReader(read) });
+  const registers = [registry];
+  const add: Add = {
+    gauge: (name, help, value) => new Gauge({ name, help, registers }).set(Number(value)),
+    total: (name, help, value) => new Counter({ name, help, registers }).inc(value),
+    series: (name, help, ...labelNames) => new Gauge({ name, help, labelNames, registers }),
   };
-  const total: Add = (name, help, read) => {
-    new Counter({ name, help, registers: [registry], collect: counterReader(read) });
-  };
-  addInfo(registry, parts, values);
-  addGrove(gauge, values);
-  addProblems(registry, values);
-  addRollout(registry, gauge, values);
-  addTroubles(registry, values);
-  addTrial(registry, values);
-  addNode(gauge, parts, values);
-  addCounts(total, parts, values);
-  addProcess(gauge, total, parts, values);
+  addInfo(add, parts, values);
+  addGrove(add, values);
+  addRollout(add, values);
+  addTroubles(add, values);
+  addTrial(add, values);
+  addNode(add, parts, values);
+  addCounts(add, parts, values);
+  addProcess(add, parts, values);
   return registry;
 }
 
-type Add = (name: string, help: string, read: () => number) => void;
-
-function addInfo(registry: Registry, { node }: MetricsParts, { status }: MetricValues): void {
-  new Gauge({
-    name: 'grove_build_info',
-    help: 'Always 1; the labels name the releases of Grove and of Node.js.',
-    labelNames: ['version', 'node_version'],
-    registers: [registry],
-  }).set({ version: node.version, node_version: process.versions.node }, 1);
-  new Gauge({
-    name: 'grove_info',
-    help: 'Always 1; grove_build_info says more.',
-    labelNames: ['version'],
-    registers: [registry],
-  }).set({ version: node.version }, 1);
-  new Gauge({
-    name: 'grove_state',
-    help: 'The state of the node in its grove: 1 for the current state.',
-    labelNames: ['state'],
-    registers: [registry],
-    collect() {
-      const now = status().state;
-      for (const state of states) this.set({ state }, state === now ? 1 : 0);
-    },
-  });
+interface Add {
+  gauge(name: string, help: string, value: number | boolean): void;
+  total(name: string, help: string, value: number): void;
+  /** A gauge with labels. It has no series until they are set. */
+  series(name: string, help: string, ...labelNames: string[]): Gauge;
 }
 
-function addGrove(gauge: Add, { status }: MetricValues): void {
-  type Member = GroveStatus & { readonly is_member: true };
-  const member = (read: (status: Member) => number) => () => {
-    const now = status();
-    return now.is_member ? read(now) : 0;
-  };
-  gauge('grove_is_member', 'Whether this node is in a grove.', () => (status().is_member ? 1 : 0));
-  gauge(
-    'grove_is_leader',
-    'Whether this node leads its grove.',
-    member(({ role }) => (role === 'leader' ? 1 : 0)),
-  );
-  gauge(
-    'grove_seq',
-    'The version in force.',
-    member(({ current_seq }) => current_seq),
-  );
-  gauge(
-    'grove_members',
-    'Members of the grove, this node included.',
-    member(({ members_count }) => members_count),
-  );
-  gauge(
-    'grove_params',
-    'Params of the grove.',
-    member(({ params_count }) => params_count),
-  );
-  gauge(
-    'grove_links',
-    'Members this node is linked to.',
-    member(({ connected_peers }) => connected_peers),
-  );
-  gauge('grove_problems', 'Problems that seedling-ctl status lists.', () => status().problems.length);
+function addInfo({ series }: Add, { node: { version } }: MetricsParts, { status }: MetricValues): void {
+  const buildHelp = 'Always 1; the labels name the releases of Grove and of Node.js.';
+  const build = series('grove_build_info', buildHelp, 'version', 'node_version');
+  build.set({ version, node_version: process.versions.node }, 1);
+  series('grove_info', 'Always 1; grove_build_info says more.', 'version').set({ version }, 1);
+  const own = series('grove_state', 'The state of the node in its grove: 1 for the current state.', 'state');
+  for (const state of states) own.set({ state }, state === status.state ? 1 : 0);
 }
 
-// w[impl monitoring.problems]
-/** Beside `grove_problems`, their number: one series for each code there is. */
-function addProblems(registry: Registry, { status }: MetricValues): void {
-  new Gauge({
-    name: 'grove_problem',
-    help: 'Problems that seedling-ctl status lists, by their code.',
-    labelNames: ['code'],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const { code } of status().problems) this.inc({ code });
-    },
-  });
+function addGrove({ gauge, series }: Add, { status }: MetricValues): void {
+  const member = status.is_member ? status : null;
+  gauge('grove_is_member', 'Whether this node is in a grove.', status.is_member);
+  gauge('grove_is_leader', 'Whether this node leads its grove.', member?.role === 'leader');
+  gauge('grove_seq', 'The version in force.', member?.current_seq ?? 0);
+  gauge('grove_members', 'Members of the grove, this node included.', member?.members_count ?? 0);
+  gauge('grove_params', 'Params of the grove.', member?.params_count ?? 0);
+  gauge('grove_links', 'Members this node is linked to.', member?.connected_peers ?? 0);
+  gauge('grove_problems', 'Problems that seedling-ctl status lists.', status.problems.length);
+  // w[impl monitoring.problems]
+  // Beside `grove_problems`, their number: one series for each code there is.
+  const problems = series('grove_problem', 'Problems that seedling-ctl status lists, by their code.', 'code');
+  for (const { code } of status.problems) problems.inc({ code });
 }
 
 // w[impl monitoring.rollout]
 /** On the leader only: other members know a part. */
-function addRollout(registry: Registry, gauge: Add, { rollout }: MetricValues): void {
+function addRollout({ gauge, series }: Add, { rollout }: MetricValues): void {
   gauge(
     'grove_rollout_lost_members',
     'Members that vanished before they confirmed the newest version; 0 on other nodes than the leader.',
-    () => rollout()?.lost ?? 0,
+    rollout?.lost ?? 0,
   );
   gauge(
     'grove_rollout_unhealthy_members',
     'Members that report an unhealthy app; 0 on other nodes than the leader.',
-    () => rollout()?.unhealthy ?? 0,
+    rollout?.unhealthy ?? 0,
   );
-  gauge('grove_rollout_through', 'Whether this node leads and every reachable member is up to date.', () =>
-    rollout()?.isThrough === true ? 1 : 0,
+  gauge(
+    'grove_rollout_through',
+    'Whether this node leads and every reachable member is up to date.',
+    rollout?.isThrough === true,
   );
-  new Gauge({
-    name: 'grove_rollout_members',
-    help: 'Members by their state, such as up-to-date, behind or off, as the leader knows it.',
-    labelNames: ['state'],
-    registers: [registry],
-    collect() {
-      this.reset();
-      const counts = rollout();
-      if (counts === null) return;
-      for (const state of Object.keys(statuses)) this.set({ state }, 0);
-      for (const [state, count] of counts.states) this.set({ state }, count);
-    },
-  });
+  const members = series(
+    'grove_rollout_members',
+    'Members by their state, such as up-to-date, behind or off, as the leader knows it.',
+    'state',
+  );
+  if (rollout === null) return;
+  for (const state of Object.keys(statuses)) members.set({ state }, 0);
+  for (const [state, count] of rollout.states) members.set({ state }, count);
 }
 
-function addTroubles(registry: Registry, { troubles }: MetricValues): void {
-  const add = (list: 'members' | 'apps', name: string, labelNames: readonly string[], help: string) =>
-    new Gauge({
-      name,
-      help,
-      labelNames,
-      registers: [registry],
-      collect() {
-        this.reset();
-        for (const labels of troubles?.()?.[list] ?? []) this.set(labels, 1);
-      },
-    });
-  add(
-    'members',
-    'grove_member_trouble',
-    ['member', 'state'],
-    'On the leader: 1 for each member that is off, silent, behind or failing.',
-  );
-  add(
-    'apps',
-    'grove_app_trouble',
-    ['member', 'app', 'state'],
-    'On the leader: 1 for each app that is refused, failing, unhealthy or undone.',
-  );
-  new Gauge({
-    name: 'grove_app_fetch_ratio',
-    help: 'For each app that waits for its files: the share that has arrived, in tenths. The leader has those of all members.',
-    labelNames: ['member', 'app'],
-    registers: [registry],
-    collect() {
-      this.reset();
-      for (const { tenths, ...labels } of troubles?.()?.fetches ?? []) this.set(labels, tenths / 10);
-    },
-  });
+function addTroubles({ series }: Add, { troubles }: MetricValues): void {
+  const membersHelp = 'On the leader: 1 for each member that is off, silent, behind or failing.';
+  const members = series('grove_member_trouble', membersHelp, 'member', 'state');
+  for (const labels of troubles?.members ?? []) members.set(labels, 1);
+
+  const appsHelp = 'On the leader: 1 for each app that is refused, failing, unhealthy or undone.';
+  const apps = series('grove_app_trouble', appsHelp, 'member', 'app', 'state');
+  for (const labels of troubles?.apps ?? []) apps.set(labels, 1);
+
+  const fetchesHelp =
+    'For each app that waits for its files: the share that has arrived, in tenths. The leader has those of all members.';
+  const fetches = series('grove_app_fetch_ratio', fetchesHelp, 'member', 'app');
+  for (const { tenths, ...labels } of troubles?.fetches ?? []) fetches.set(labels, tenths / 10);
 }
 
 const runningTrial: readonly TrialState[] = ['confirming', 'baking', 'asking', 'passed', 'paused'];
 
 // g[impl trial.metrics]
-function addTrial(registry: Registry, { rollout }: MetricValues): void {
-  new Gauge({
-    name: 'grove_trial_state',
-    help: 'On the leader: 1 for the state of the running trial; all are 0 without a trial.',
-    labelNames: ['state'],
-    registers: [registry],
-    collect() {
-      this.reset();
-      const counts = rollout();
-      if (counts === null) return;
-      for (const state of runningTrial) this.set({ state }, state === counts.trial?.state ? 1 : 0);
-    },
-  });
+function addTrial({ series }: Add, { rollout }: MetricValues): void {
+  const help = 'On the leader: 1 for the state of the running trial; all are 0 without a trial.';
+  const trial = series('grove_trial_state', help, 'state');
+  if (rollout === null) return;
+  for (const state of runningTrial) trial.set({ state }, state === rollout.trial?.state ? 1 : 0);
 }
 
-function addNode(gauge: Add, { node, feeds }: MetricsParts, { lag, busyShare }: MetricValues): void {
-  gauge(
-    'grove_connections',
-    'QUIC connections, of members and of operators.',
-    () => node.numbers().connections,
-  );
-  gauge(
-    'grove_requests_in_flight',
-    'Requests of operators under way.',
-    () => node.numbers().requestsInFlight,
-  );
-  gauge('grove_inspector_pages', 'Pages of the inspector that are open.', () => feeds.pages);
+function addNode(
+  { gauge }: Add,
+  { node, feeds }: MetricsParts,
+  { lagSeconds, busyShare }: MetricValues,
+): void {
+  const { connections, requestsInFlight } = node.numbers();
+  gauge('grove_connections', 'QUIC connections, of members and of operators.', connections);
+  gauge('grove_requests_in_flight', 'Requests of operators under way.', requestsInFlight);
+  gauge('grove_inspector_pages', 'Pages of the inspector that are open.', feeds.pages);
   gauge(
     'grove_inspector_waiting_bytes',
     'Bytes that open pages of the inspector have not read yet.',
-    () => feeds.waitingBytes,
+    feeds.waitingBytes,
   );
-  gauge('grove_event_loop_lag_seconds', 'How late a timer fired at this scrape.', lag);
+  gauge('grove_event_loop_lag_seconds', 'How late a timer fired at this scrape.', lagSeconds);
   gauge('grove_event_loop_busy_ratio', 'Share of the last whole 15 seconds with work to do.', busyShare);
 }
 
-function addCounts(total: Add, { node }: MetricsParts, { counts }: MetricValues): void {
-  for (const [name, help] of Object.entries(eventHelp)) total(name, help, () => counts.get(name) ?? 0);
-  total(
-    'grove_malformed_lines_total',
-    'Lines from peers that break the protocol.',
-    () => node.numbers().malformedLines,
-  );
-  total(
-    'grove_unknown_messages_total',
-    'Messages of a type this node does not know.',
-    () => node.numbers().unknownMessages,
-  );
+function addCounts({ total }: Add, { node }: MetricsParts, { counts }: MetricValues): void {
+  const { malformedLines, unknownMessages } = node.numbers();
+  for (const [name, help] of Object.entries(eventHelp)) total(name, help, counts.get(name) ?? 0);
+  total('grove_malformed_lines_total', 'Lines from peers that break the protocol.', malformedLines);
+  total('grove_unknown_messages_total', 'Messages of a type this node does not know.', unknownMessages);
 }
 
 const eventHelp: { readonly [name: string]: string } = {
@@ -286,28 +197,14 @@ const eventHelp: { readonly [name: string]: string } = {
 };
 
 /** Under the names that every client library uses for its own process. */
-function addProcess(gauge: Add, total: Add, { node }: MetricsParts, { startedSeconds }: MetricValues): void {
-  total('grove_event_loop_busy_seconds_total', 'Time in which the event loop had work to do.', () =>
+function addProcess({ gauge, total }: Add, { node }: MetricsParts, { startedSeconds }: MetricValues): void {
+  const { user, system } = process.cpuUsage();
+  total(
+    'grove_event_loop_busy_seconds_total',
+    'Time in which the event loop had work to do.',
     node.busySeconds(),
   );
-  total('process_cpu_seconds_total', 'User and system CPU time.', () => {
-    const { user, system } = process.cpuUsage();
-    return (user + system) / 1_000_000;
-  });
-  gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes);
-  gauge('process_start_time_seconds', 'When the node started, since the Unix epoch.', () => startedSeconds);
-}
-
-function gaugeReader(read: () => number) {
-  return function (this: Gauge): void {
-    this.set(read());
-  };
-}
-
-/** A counter kept elsewhere: the library's own is set anew to what that one says. */
-function counterReader(read: () => number) {
-  return function (this: Counter): void {
-    this.reset();
-    this.inc(read());
-  };
+  total('process_cpu_seconds_total', 'User and system CPU time.', (user + system) / 1_000_000);
+  gauge('process_resident_memory_bytes', 'Resident memory.', residentBytes());
+  gauge('process_start_time_seconds', 'When the node started, since the Unix epoch.', startedSeconds);
 }

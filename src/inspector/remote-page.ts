@@ -49,9 +49,6 @@ export async function serveRemotePage({ node, port, clock, log }: RemotePageOpti
     },
     bundle: () => node.bundle().catch(unreachable),
     remote: { describe: () => describe(node), openFeed: () => node.openFeed() },
-    broadcaster: null,
-    metrics: null,
-    traceFile: null,
   };
   const door = { address: `127.0.0.1:${port}`, hosts: [], tls: null, clock, log };
   const { url, close } = await openDoor(

@@ -35,20 +35,17 @@ interface Call {
   readonly query: URLSearchParams;
 }
 
-export function createRoutes(parts: RouteParts): { readonly handle: RequestListener } {
-  return {
-    handle: (request, response) => {
-      const [path = '/', query = ''] = (request.url ?? '/').split('?', 2);
-      const call = { parts, request, response, path, query: new URLSearchParams(query) };
-      serve(call).catch((error: unknown) => {
-        if (error instanceof PageEnded) return refuseRequest(response, 403, error.message, 'page_ended');
-        if (error instanceof NodeUnreachable)
-          return refuseRequest(response, 502, error.message, 'unreachable');
-        parts.log.error({ err: error, path: printable(path, 128) }, 'a request of the inspector failed');
-        if (response.headersSent) response.destroy();
-        else refuseRequest(response, 500, 'the node could not do this: its log says why');
-      });
-    },
+export function createRoutes(parts: RouteParts): RequestListener {
+  return (request, response) => {
+    const [path = '/', query = ''] = (request.url ?? '/').split('?', 2);
+    const call = { parts, request, response, path, query: new URLSearchParams(query) };
+    serve(call).catch((error: unknown) => {
+      if (error instanceof PageEnded) return refuseRequest(response, 403, error.message, 'page_ended');
+      if (error instanceof NodeUnreachable) return refuseRequest(response, 502, error.message, 'unreachable');
+      parts.log.error({ err: error, path: printable(path, 128) }, 'a request of the inspector failed');
+      if (response.headersSent) response.destroy();
+      else refuseRequest(response, 500, 'the node could not do this: its log says why');
+    });
   };
 }
 
@@ -82,7 +79,7 @@ async function serveSession(call: Call, session: Session): Promise<void> {
     return;
   }
   if (method !== 'GET' && method !== 'HEAD') {
-    return refuseRequest(response, 405, 'this path does not take this method', 'invalid_request');
+    return refuseRequest(response, 405, 'this path does not take this method');
   }
   if (await parts.assets.serve(path, response)) return;
   if (path === '/') return answerText(response, 503, pageMissing, 'text/plain; charset=utf-8');
@@ -106,7 +103,7 @@ async function about({ subject, readOnly, clock }: RouteParts, session: Session)
 /** A simulation's trace as its file is: JSON lines. */
 async function serveTrace({ parts, response }: Call): Promise<void> {
   const { traceFile } = parts.subject;
-  if (traceFile === null) return refuseRequest(response, 404, 'a node runs here, and no trace is shown');
+  if (traceFile === undefined) return refuseRequest(response, 404, 'a node runs here, and no trace is shown');
   response.writeHead(200, { 'Content-Type': 'application/x-ndjson; charset=utf-8' });
   await pipeline(createReadStream(traceFile), response);
 }
@@ -114,7 +111,7 @@ async function serveTrace({ parts, response }: Call): Promise<void> {
 // w[impl page.debug-bundle]
 async function serveBundle({ parts, response }: Call): Promise<void> {
   const { bundle } = parts.subject;
-  if (bundle === null) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
+  if (bundle === undefined) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
   const bytes = await bundle();
   response.writeHead(200, {
     'Content-Type': 'application/gzip',
@@ -133,7 +130,7 @@ function actorOf({ id }: Session): RequestActor {
 // w[impl page.requests]
 async function answerRequest({ parts, request, response }: Call, session: Session): Promise<void> {
   const { answer } = parts.subject;
-  if (answer === null) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
+  if (answer === undefined) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
   if (!/^application\/json\s*(;|$)/i.test(request.headers['content-type'] ?? '')) {
     return refuseRequest(response, 415, 'a request is JSON: its content type is application/json');
   }
@@ -152,7 +149,7 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
     return answerJson(response, 200, { error: { code: 'unauthorized', message } } satisfies OperatorAnswer);
   }
   if (method !== null && !isPageMethod(method)) {
-    return refuseRequest(response, 400, 'events come over the feed', 'invalid_request');
+    return refuseRequest(response, 400, 'events come over the feed');
   }
   // A read-only page asks with the least role, because some answers show more to higher ones.
   const outcome = await answer(
@@ -227,7 +224,7 @@ function refuseUnknown({ request, response, path }: Call): void {
 async function serveMonitoring(call: Call): Promise<void> {
   const { parts, request, response, path } = call;
   const { metrics } = parts.subject;
-  if (metrics === null) return refuseRequest(response, 404, 'no node runs in this process');
+  if (metrics === undefined) return refuseRequest(response, 404, 'no node runs in this process');
   if (!isFromHere(request) && parts.access.sessionOf(request) === null) return refuseUnknown(call);
   return answerMonitoring(metrics, path, response);
 }

@@ -56,15 +56,7 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const bundle = () => collectBundle(node, clock);
   let door: Door;
   try {
-    door = await serve(options, token, {
-      identity,
-      answer,
-      methods: node.methods,
-      bundle,
-      broadcaster,
-      metrics,
-      traceFile: null,
-    });
+    door = await serve(options, token, { identity, answer, methods: node.methods, bundle, broadcaster, metrics });
   } catch (error) {
     stopWatching();
     throw error;
@@ -127,8 +119,8 @@ export async function serveTrace(
   const version = packageVersion();
   const token = randomBytes(32).toString('base64url');
   const identity = { mode: 'trace' as const, version, hostname: ownHostname(), fingerprint: '' };
-  const subject = { identity, answer: null, bundle: null, broadcaster: null, metrics: null, traceFile };
-  const { url, close } = await serve({ ...options, readOnly: true }, token, subject);
+
+  const { url, close } = await serve({ ...options, readOnly: true }, token, { identity, traceFile });
   return { signInUrl: `${url}?token=${token}`, close };
 }
 

@@ -8,17 +8,17 @@ import type { Metrics } from './metrics.ts';
 
 export interface Subject {
   readonly identity: Pick<About, 'mode' | 'version' | 'hostname' | 'fingerprint'>;
-  /** Null for a trace, because no node runs; so are `bundle`, `broadcaster` and `metrics`. */
-  readonly answer: InspectedNode['answer'] | null;
+  /** Absent for a trace, because no node runs; so are `bundle`, `broadcaster` and `metrics`. */
+  readonly answer?: InspectedNode['answer'];
   /** Only for a node in this process. */
   readonly methods?: InspectedNode['methods'];
   /** The archive for a bug report. */
-  readonly bundle: (() => Promise<Uint8Array>) | null;
-  readonly broadcaster: FeedBroadcaster | null;
-  readonly metrics: Metrics | null;
-  /** Null for a running node. */
-  readonly traceFile: string | null;
-  /** Only for a node in another process. `broadcaster` and `metrics` are then null, and the functions can throw `NodeUnreachable`. */
+  readonly bundle?: () => Promise<Uint8Array>;
+  readonly broadcaster?: FeedBroadcaster;
+  readonly metrics?: Metrics;
+  /** Absent for a running node. */
+  readonly traceFile?: string;
+  /** Only for a node in another process. `broadcaster` and `metrics` are then absent, and the functions can throw `NodeUnreachable`. */
   readonly remote?: RemoteNode;
 }
 

@@ -151,10 +151,6 @@ export class FeedBroadcaster {
     return this.#options.served.system.events.subscribe(since, deliver);
   }
 
-  eventRecord(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): EventRecord | EventGap {
-    return eventRecordOf(delivery);
-  }
-
   // w[impl view.past]
   past(): Past {
     this.#failuresBefore ??= this.#readFailuresBefore();
@@ -224,7 +220,9 @@ export class FeedBroadcaster {
 /** The first digits of an event's id are its milliseconds, in base 36. */
 const idTimeDigits = 9;
 
-function eventRecordOf(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): EventRecord | EventGap {
+export function eventRecordOf(
+  delivery: Exclude<EventDelivery, { kind: 'caught-up' }>,
+): EventRecord | EventGap {
   if (delivery.kind === 'gap') return { type: 'gap', from: delivery.from, to: delivery.to };
   const { id, type, timestamp, actor, data } = delivery.event;
   const at = Number.parseInt(id.slice(0, idTimeDigits), 36);

@@ -22,6 +22,7 @@ import {
 import { eventsPerFrameMax, waitingBytesMax } from '../limits.ts';
 import { PageQueries } from '../queries/page-queries.ts';
 import type { FeedBroadcaster, FeedReader } from './feed-broadcaster.ts';
+import { eventRecordOf } from './feed-hub.ts';
 
 /** A browser's WebSocket, or a stream of the operator interface. */
 export interface FeedSocket {
@@ -119,10 +120,6 @@ export class FeedPage implements FeedReader {
     this.#flushRecords();
     this.#flushContexts();
     this.#flushMarks();
-    return this.#isUpToDate();
-  }
-
-  #isUpToDate(): boolean {
     return this.#cursor === null || this.#cursor >= this.#broadcaster.recorder.next;
   }
 
@@ -134,8 +131,7 @@ export class FeedPage implements FeedReader {
   #subscribeEvents(since: string | null, newest: boolean): void {
     this.#unsubscribe('events');
     this.#stored = newest ? { routine: [], others: [] } : null;
-    const subscription = this.#broadcaster.subscribeEvents(since, (delivery) => this.#takeEvent(delivery));
-    this.#events = subscription;
+    this.#events = this.#broadcaster.subscribeEvents(since, (delivery) => this.#takeEvent(delivery));
   }
 
   #subscribeMachines(): void {
@@ -172,7 +168,7 @@ export class FeedPage implements FeedReader {
     if (this.#stored !== null) {
       const { routine, others } = this.#stored;
       if (delivery.kind !== 'caught-up') {
-        const record = this.#broadcaster.eventRecord(delivery);
+        const record = eventRecordOf(delivery);
         const kept = routineEventTypes.has(record.type) ? routine : others;
         if ('id' in record && kept.push(record) > newestEventsMax) kept.shift();
         return true;
@@ -181,7 +177,7 @@ export class FeedPage implements FeedReader {
       this.#stored = null;
     }
     if (delivery.kind === 'caught-up') this.#caughtUp = true;
-    else this.#eventsWaiting.push(this.#broadcaster.eventRecord(delivery));
+    else this.#eventsWaiting.push(eventRecordOf(delivery));
     this.#eventsFull = this.#eventsWaiting.length >= eventsPerFrameMax;
     this.#broadcaster.schedule();
     return !this.#eventsFull;

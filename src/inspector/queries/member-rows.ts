@@ -23,11 +23,11 @@ export function rowOf(member: MemberStatus): MemberRow {
   const { fingerprint, label, text, text_form, reason, next, actions, seq, cause_seq, way_back } = member;
   // This node hears itself at every moment, which would be a change in every round.
   const heard_at = member.is_self ? null : member.heard_at;
-  const [category, program, groups] = [categoryOf(member), programOf(member), groupsOf(member)];
+  const { program = null, groups = [] } = member;
   return {
     fingerprint,
     label,
-    stand: category,
+    stand: categoryOf(member),
     text,
     reason,
     next,
@@ -41,14 +41,6 @@ export function rowOf(member: MemberStatus): MemberRow {
     groups,
     is_in_trial: member.is_in_trial === true,
   };
-}
-
-export function programOf({ program = null }: MemberStatus): string | null {
-  return program;
-}
-
-export function groupsOf({ groups = [] }: MemberStatus): readonly string[] {
-  return groups;
 }
 
 export function countCategories(members: readonly MemberStatus[]): CategoryCounts {

@@ -3,14 +3,8 @@ import * as z from 'zod';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { MemberStatus, Rollout } from '../../deploy/rollouts/methods/results.ts';
 import { foldForSearch, naturalOrder } from '../../text/index.ts';
-import {
-  categoryWords,
-  findCharactersMax,
-  type MemberRow,
-  type MembersPage,
-  statusCategories,
-} from '../contract.ts';
-import { categoryOf, countCategories, countEach, groupsOf, programOf, rowOf } from './member-rows.ts';
+import { categoryWords, findCharactersMax, statusCategories, type MemberRow, type MembersPage } from '../contract.ts';
+import { categoryOf, countCategories, countEach, rowOf } from './member-rows.ts';
 
 /** More than a grove has members. */
 const rowsMax = 10_000;
@@ -58,8 +52,8 @@ export function createMembersPage(served: DeployNode): (rollout: Rollout, wanted
         served,
         matching.slice(offset, offset + limit).map(({ member }) => rowOf(member)),
       ),
-      programs: counted(current.flatMap((member) => programOf(member) ?? [])),
-      groups: counted(current.flatMap(groupsOf)),
+      programs: counted(current.flatMap((member) => member.program ?? [])),
+      groups: counted(current.flatMap((member) => member.groups ?? [])),
     };
   };
 }
@@ -81,25 +75,17 @@ function matcherOf({ find, group, program }: Wanted): (member: MemberStatus) => 
     return words.every((word) => text.includes(word) || begins(word));
   };
   return (member) =>
-    (group === '' || groupsOf(member).includes(group)) &&
-    (program === '' || programOf(member) === program) &&
+    (group === '' || member.groups?.includes(group) === true) &&
+    (program === '' || member.program === program) &&
     (words.length === 0 || hasWords(member));
 }
 
 /** A member that undid a change is found as one that fails too, and a lost one as off. */
 function searchedText(member: MemberStatus): string {
-  const { label, text, state, is_leader } = member;
+  const { label, text, state, is_leader, program, groups = [] } = member;
   const alike = state === 'failing' || state === 'off' ? categoryWords[state] : [];
   const role = `${is_leader ? 'leader' : ''} ${member.is_in_trial === true ? 'in the trial' : ''}`;
-  const parts = [
-    label,
-    text,
-    state,
-    role,
-    programOf(member),
-    ...groupsOf(member),
-    ...categoryWords[categoryOf(member)],
-  ];
+  const parts = [label, text, state, role, program, ...groups, ...categoryWords[categoryOf(member)]];
   return foldForSearch([...parts, ...alike].join(' '));
 }
 
