@@ -1,7 +1,7 @@
 /** Scenarios with apps that follow grove params: early, late, slow, failing and offline ones. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, followers, minute, publishes, second } from './steps.ts';
+import { at, followers, minute, outage, publishes, second } from './steps.ts';
 
 const app = 'web';
 
@@ -41,8 +41,7 @@ export const appsFollow: Scenario = {
             param: 'motto',
             value: 'ours',
           }),
-          ...at(from, { do: how, node }),
-          ...at(from + random.between(second, 20 * second), { do: 'start', node }),
+          ...outage(node, from, from + random.between(second, 20 * second), how),
         ];
       }),
       ...publishes(10 * second, 6, 4 * second),
@@ -91,7 +90,7 @@ export const slowCommands: Scenario = {
     plan: [
       ...boundApps(nodes),
       ...followers(nodes).flatMap((node) => at(9 * second, { do: 'commands', node, app, ms: 5 * second })),
-      ...publishes(15 * second, 5, random.pick([10, 200, 600]) ?? 200),
+      ...publishes(15 * second, 5, random.pick([10, 200, 600])),
     ],
   }),
 };

@@ -23,7 +23,7 @@ export const restoredMeetsPeers: Scenario = {
     plan: [
       ...lostNumbers(random),
       ...at(25 * second, { do: 'start', node: 0 }),
-      ...publishes(25 * second, 3, random.pick([1, 500, 10_000]) ?? 500, 'after'),
+      ...publishes(25 * second, 3, random.pick([1, 500, 10_000]), 'after'),
     ],
   }),
 };

@@ -1,7 +1,7 @@
 /** Scenarios with clocks that are wrong. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, minute, publishes, second } from './steps.ts';
+import { at, everybody, minute, outage, publishes, second } from './steps.ts';
 
 const skewMs = 10 * minute;
 
@@ -12,7 +12,7 @@ export const clocksOff: Scenario = {
   nodes: 9,
   nodesMin: 2,
   write: (random, nodes) => {
-    const skew = () => random.pick([-skewMs, 0, skewMs]) ?? 0;
+    const skew = () => random.pick([-skewMs, 0, skewMs]);
     const set = (node: number): Action[] => at(0, { do: 'clock', node, skewMs: skew() });
     const later = (node: number): Action[] =>
       random.chance(0.3) ? at(random.between(second, minute), { do: 'clock', node, skewMs: skew() }) : [];
@@ -36,8 +36,7 @@ export const leaderClockAhead: Scenario = {
     plan: [
       ...at(0, { do: 'clock', node: 0, skewMs }),
       ...publishes(second, 4, 40 * second, 'from the future'),
-      ...at(minute, { do: 'crash', node: nodes - 1 }),
-      ...at(minute + 5 * second, { do: 'start', node: nodes - 1 }),
+      ...outage(nodes - 1, minute, minute + 5 * second),
       ...(random.chance(0.5) ? at(3 * minute, { do: 'clock', node: 0, skewMs: 0 }) : []),
       ...publishes(3 * minute + second, 1, second, 'the last one'),
     ],

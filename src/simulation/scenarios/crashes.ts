@@ -11,9 +11,12 @@ interface Death {
   readonly after: number;
 }
 
-/** Lines that a node sends for one payload: a few, or to everybody. */
-function sending(random: SeededRandom, nodes: number): Death[] {
-  return [0, 1, 2, random.below(nodes)].map((after) => ({ point: 'sending', after }));
+/** Around one payload: at `first`, at its commit, and after a few of its lines or after those to everybody. */
+function deathsFrom(first: Death['point'], random: SeededRandom, nodes: number): Death[] {
+  return [
+    ...([first, 'before-commit', 'after-commit'] as const).map((point) => ({ point, after: 0 })),
+    ...[0, 1, 2, random.below(nodes)].map((after) => ({ point: 'sending' as const, after })),
+  ];
 }
 
 const gapMs = 50 * second;
@@ -24,24 +27,16 @@ export const crashOfTheLeader: Scenario = {
     'The leader dies while it signs, before and after it stores, and after some lines, and starts again each time.',
   nodes: 7,
   nodesMin: 2,
-  write: (random, nodes) => {
-    const deaths: Death[] = [
-      { point: 'signing', after: 0 },
-      { point: 'before-commit', after: 0 },
-      { point: 'after-commit', after: 0 },
-      ...sending(random, nodes),
-    ];
-    return {
-      plan: deaths.flatMap((death, index): Action[] => {
-        const from = index * gapMs;
-        return [
-          ...at(from, { do: 'crash', node: 0, ...death }, { do: 'publish', value: `death ${index}` }),
-          ...at(from + random.between(second, 10 * second), { do: 'start', node: 0 }),
-          ...at(from + 15 * second, { do: 'publish', value: `after death ${index}` }),
-        ];
-      }),
-    };
-  },
+  write: (random, nodes) => ({
+    plan: deathsFrom('signing', random, nodes).flatMap((death, index): Action[] => {
+      const from = index * gapMs;
+      return [
+        ...at(from, { do: 'crash', node: 0, ...death }, { do: 'publish', value: `death ${index}` }),
+        ...at(from + random.between(second, 10 * second), { do: 'start', node: 0 }),
+        ...at(from + 15 * second, { do: 'publish', value: `after death ${index}` }),
+      ];
+    }),
+  }),
 };
 
 export const crashOfFollowers: Scenario = {
@@ -50,25 +45,17 @@ export const crashOfFollowers: Scenario = {
     'Followers die while they verify, before and after they store, and after some lines of passing it on.',
   nodes: 9,
   nodesMin: 2,
-  write: (random, nodes) => {
-    const deaths: Death[] = [
-      { point: 'verifying', after: 0 },
-      { point: 'before-commit', after: 0 },
-      { point: 'after-commit', after: 0 },
-      ...sending(random, nodes),
-    ];
-    return {
-      plan: deaths.flatMap((death, index): Action[] => {
-        const from = index * 15 * second;
-        const dying = random.sample(followers(nodes), Math.ceil(nodes / 3));
-        return [
-          ...at(from, ...dying.map((node) => ({ do: 'crash' as const, node, ...death }))),
-          ...publishes(from, 1, second, `death ${index}`),
-          ...dying.flatMap((node) => at(from + random.between(second, 10 * second), { do: 'start', node })),
-        ];
-      }),
-    };
-  },
+  write: (random, nodes) => ({
+    plan: deathsFrom('verifying', random, nodes).flatMap((death, index): Action[] => {
+      const from = index * 15 * second;
+      const dying = random.sample(followers(nodes), Math.ceil(nodes / 3));
+      return [
+        ...at(from, ...dying.map((node) => ({ do: 'crash' as const, node, ...death }))),
+        ...publishes(from, 1, second, `death ${index}`),
+        ...dying.flatMap((node) => at(from + random.between(second, 10 * second), { do: 'start', node })),
+      ];
+    }),
+  }),
 };
 
 /** What a publish comes to on a node with an app, step by step; and some time later. */

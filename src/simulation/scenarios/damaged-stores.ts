@@ -14,8 +14,7 @@ export const damagedStores: Scenario = {
     const script = signedApps.write(random, nodes);
     const damages = Array.from({ length: 1 + random.below(3) }, () => {
       const [node, time] = [1 + random.below(nodes - 1), random.between(2 * second, 12 * second)];
-      const how =
-        random.pick([...storeDamages, 'gone', 'gone', 'gone', 'fell-back', 'fell-back'] as const) ?? 'gone';
+      const how = random.pick([...storeDamages, 'gone', 'gone', 'gone', 'fell-back', 'fell-back'] as const);
       return [
         ...at(random.between(0, time), { do: 'backup', node }),
         ...at(time, { do: 'damage-store', node, how }),

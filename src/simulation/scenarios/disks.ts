@@ -1,7 +1,7 @@
 /** Scenarios with full or slow disks. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, minute, publishes, second } from './steps.ts';
+import { at, everybody, minute, outage, publishes, second } from './steps.ts';
 
 export const fullDisks: Scenario = {
   name: 'full-disks',
@@ -15,12 +15,7 @@ export const fullDisks: Scenario = {
         ...publishes(0, 12, 5 * second),
         ...full.flatMap((node): Action[] => {
           const from = random.between(0, 20 * second);
-          const restarts = random.chance(0.3)
-            ? [
-                ...at(from + 5 * second, { do: 'crash', node }),
-                ...at(from + 8 * second, { do: 'start', node }),
-              ]
-            : [];
+          const restarts = random.chance(0.3) ? outage(node, from + 5 * second, from + 8 * second) : [];
           return [
             ...at(from, { do: 'full-disk', node, full: true }),
             ...restarts,
@@ -42,7 +37,7 @@ export const slowDisks: Scenario = {
   write: (random, nodes) => ({
     plan: [
       ...everybody(nodes).flatMap((node) =>
-        at(0, { do: 'slow-disk', node, commitMs: random.pick([0, 20, 400, 3_000]) ?? 0 }),
+        at(0, { do: 'slow-disk', node, commitMs: random.pick([0, 20, 400, 3_000]) }),
       ),
       ...publishes(second, 15, second),
     ],

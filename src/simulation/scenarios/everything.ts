@@ -68,8 +68,8 @@ function mixed(mix: Mix, random: SeededRandom, nodes: number): Script {
   }
   return {
     members,
-    fillerBytes: random.pick([0, 0, 10_000]) ?? 0,
-    conditions: { loss: random.pick([0, 0, 0.1]) ?? 0, latencyMs: random.pick([10, 40, 200]) ?? 40 },
+    fillerBytes: random.pick([0, 0, 10_000]),
+    conditions: { loss: random.pick([0, 0, 0.1]), latencyMs: random.pick([10, 40, 200]) },
     plan,
   };
 }
@@ -133,7 +133,7 @@ export function someInstructions(random: SeededRandom, nodes: number): readonly 
     () => {
       const token = `token-${random.below(3)}`;
       return [
-        { do: 'token', token, uses: 1 + random.below(3), seconds: random.pick([30, 300, 86_400]) ?? 300 },
+        { do: 'token', token, uses: 1 + random.below(3), seconds: random.pick([30, 300, 86_400]) },
         ...(random.chance(0.3) ? [{ do: 'withdraw-token', token } as const] : []),
         { do: 'enrol', token, node: nodes - 1 - random.below(2) },
       ];
@@ -205,5 +205,5 @@ function rejoin(random: SeededRandom, node: number, nodes: number): readonly Ins
 
 function crashSomewhere(random: SeededRandom, node: number): Instruction {
   const point = random.pick(['signing', 'verifying', 'before-commit', 'after-commit', 'sending'] as const);
-  return { do: 'crash', node, point: point ?? 'sending', after: random.below(6) };
+  return { do: 'crash', node, point, after: random.below(6) };
 }

@@ -93,11 +93,7 @@ export const travellingFiles: readonly Scenario[] = [
         ...slowLines,
         ...each(0, 'stop', [2]),
         ...assignEdition(second, 1, sitesOf(nodes)),
-        ...at(random.between(0, 20 * second), {
-          do: 'file-lie',
-          node: 1,
-          how: random.pick(fileLies) ?? 'silence',
-        }),
+        ...at(random.between(0, 20 * second), { do: 'file-lie', node: 1, how: random.pick(fileLies) }),
         ...each(minute, 'start', [2]),
       ],
     }),
@@ -119,7 +115,7 @@ export const travellingFiles: readonly Scenario[] = [
         ...at(minute + random.between(0, 10 * second), {
           do: 'file-lie',
           node: 1,
-          how: random.pick(fileLies) ?? 'silence',
+          how: random.pick(fileLies),
         }),
         ...each(2 * minute, 'start', [2]),
       ],

@@ -2,7 +2,7 @@
 import type { Plan } from '../plan/index.ts';
 import type { Sites } from '../world/sites.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, minute, publishes, second } from './steps.ts';
+import { at, everybody, minute, outage, publishes, second } from './steps.ts';
 
 interface Star {
   readonly name: string;
@@ -28,7 +28,7 @@ const stars: readonly Star[] = [
     name: 'hub-restarts',
     about: 'The only hub is killed and starts again three minutes later',
     hubs: [1],
-    faults: [...at(minute, { do: 'crash', node: 1 }), ...at(4 * minute, { do: 'start', node: 1 })],
+    faults: outage(1, minute, 4 * minute),
   },
   {
     name: 'metered-members',

@@ -1,6 +1,6 @@
 /** Scenarios in which nodes join a grove. */
 import type { Scenario } from './scenario.ts';
-import { at, minute, publishes, second } from './steps.ts';
+import { at, everybody, followers, minute, publishes, second } from './steps.ts';
 
 /**
  * Half of the nodes are members. The leader invites the others one by one, and each joins at once through a member.
@@ -12,7 +12,7 @@ export const joinThroughEveryMember: Scenario = {
   nodesMin: 2,
   write: (_random, nodes) => {
     const members = Math.ceil(nodes / 2);
-    const newcomers = Array.from({ length: nodes - members }, (_, index) => members + index);
+    const newcomers = everybody(nodes).slice(members);
     return {
       members,
       mustBeIn: newcomers,
@@ -36,10 +36,7 @@ export const leaveAndRejoin: Scenario = {
   nodes: 8,
   nodesMin: 4,
   write: (random, nodes) => {
-    const [still = 1, removed = 2] = random.sample(
-      Array.from({ length: nodes - 1 }, (_, index) => index + 1),
-      2,
-    );
+    const [still = 1, removed = 2] = random.sample(followers(nodes), 2);
     const host = [still, removed].includes(1) ? ([still, removed].includes(2) ? 3 : 2) : 1;
     const wait = random.between(0, 3 * second);
     return {

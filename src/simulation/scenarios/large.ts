@@ -4,7 +4,7 @@ import type { Action, Instruction } from '../plan/index.ts';
 import { type FleetChange, sharedSettings, siteSettings } from '../reference-fleet.ts';
 import { SignatureVerdicts, simulatedSigner } from '../world/keys.ts';
 import type { Scenario } from './scenario.ts';
-import { at, followers, publishes, second } from './steps.ts';
+import { at, followers, outage, publishes, second } from './steps.ts';
 
 const changes = 8;
 const everyMs = 4 * second;
@@ -27,10 +27,8 @@ export const thousandNodes: Scenario = {
         ...[1, 3, 5].flatMap((change) => at(change * everyMs - 1, { do: 'break-links', share: 0.05 })),
         ...some(0.02).flatMap((node): Action[] => {
           const from = random.between(0, changes * everyMs);
-          return [
-            ...at(from, { do: random.chance(0.5) ? 'stop' : 'crash', node }),
-            ...at(from + random.between(second, 20 * second), { do: 'start', node }),
-          ];
+          const how = random.chance(0.5) ? 'stop' : 'crash';
+          return outage(node, from, from + random.between(second, 20 * second), how);
         }),
         ...at(10 * second, { do: 'partition', parts: [some(0.1)] }),
         ...at(30 * second, { do: 'mend' }),

@@ -2,7 +2,7 @@
 import type { Action } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
-import { at, minute, publishes, second } from './steps.ts';
+import { at, everybody, followers, minute, publishes, second } from './steps.ts';
 
 /** Makes nodes 1 and 2 standbys before the first fault. */
 const standbys = [
@@ -18,9 +18,7 @@ function publishesOf(node: number, from: number, count: number, word: string): A
 
 /** Splits the nodes at random into two parts, with node 0 and `with0` in the first. */
 function split(random: SeededRandom, nodes: number, with0: readonly number[], without0: readonly number[]) {
-  const others = Array.from({ length: nodes }, (_, node) => node).filter(
-    (node) => node !== 0 && !with0.includes(node) && !without0.includes(node),
-  );
+  const others = followers(nodes).filter((node) => !with0.includes(node) && !without0.includes(node));
   const part = random.sample(others, random.below(others.length + 1));
   return [[0, ...with0, ...part]];
 }
@@ -35,7 +33,7 @@ const leaderDies: Scenario = {
       ...standbys,
       ...publishes(3 * second, 2, second, 'old'),
       ...at(8 * second, { do: 'crash', node: 0 }),
-      ...at(10 * second + random.below(5_000), { do: 'take-over', node: random.pick([1, 2]) ?? 1 }),
+      ...at(10 * second + random.below(5_000), { do: 'take-over', node: random.pick([1, 2]) }),
       ...publishes(20 * second, 3, 2 * second, 'new'),
     ],
   }),
@@ -229,7 +227,7 @@ export const thief: Scenario = {
     return {
       members: nodes - 1,
       asleep: [stolen],
-      mustBeIn: Array.from({ length: nodes - 1 }, (_, node) => node),
+      mustBeIn: everybody(nodes - 1),
       plan: [
         ...standbys,
         ...at(8 * second, { do: 'crash', node: 0 }, { do: 'steal', node: stolen, from: 0 }),
@@ -258,7 +256,7 @@ const foundedAgain: Scenario = {
   nodes: 6,
   nodesMin: 4,
   write: (random, nodes) => {
-    const others = Array.from({ length: nodes - 2 }, (_, index) => index + 2);
+    const others = everybody(nodes).slice(2);
     return {
       mustBeIn: [1, ...others],
       plan: [

@@ -51,7 +51,7 @@ export const forkingLeader: Scenario = {
   write: (random) => ({
     plan: [
       ...at(0, { do: 'lie', node: 0, how: 'fork' }),
-      ...publishes(second, 10, random.pick([200, 3_000]) ?? 3_000),
+      ...publishes(second, 10, random.pick([200, 3_000])),
     ],
   }),
 };

@@ -9,7 +9,7 @@ export const heavyLoss: Scenario = {
   nodesMin: 2,
   write: (random) => ({
     conditions: { loss: 0.3 },
-    fillerBytes: random.pick([0, 12_000]) ?? 0,
+    fillerBytes: random.pick([0, 12_000]),
     plan: publishes(0, 10, 3 * second),
   }),
 };
@@ -35,7 +35,7 @@ export const satellite: Scenario = {
   nodes: 8,
   nodesMin: 2,
   write: (random) => ({
-    conditions: { latencyMs: random.pick([700, 1_200, 2_000]) ?? 1_200 },
+    conditions: { latencyMs: random.pick([700, 1_200, 2_000]) },
     plan: [...publishes(0, 5, 7 * second), ...at(2 * minute, { do: 'publish', value: 'the last one' })],
   }),
 };

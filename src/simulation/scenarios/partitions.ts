@@ -17,7 +17,7 @@ function during(cut: readonly Action[], lastsMs: number): Action[] {
 
 /** Shorter than an idle link lives, or longer. */
 function someTime(random: SeededRandom): number {
-  return random.pick([10 * second, 25 * second, 90 * second, 10 * minute]) ?? minute;
+  return random.pick([10 * second, 25 * second, 90 * second, 10 * minute]);
 }
 
 export const partitionHalves: Scenario = {
@@ -89,9 +89,9 @@ export const partitionFlapping: Scenario = {
     for (let count = 0; count < 10; count += 1) {
       const part = random.sample(everybody(nodes), 1 + random.below(nodes - 1));
       plan.push(...at(time, { do: 'partition', parts: [part] }));
-      time += random.pick([500, 5 * second, 40 * second]) ?? second;
+      time += random.pick([500, 5 * second, 40 * second]);
       plan.push(...at(time, { do: 'mend' }));
-      time += random.pick([200, 3 * second, 20 * second]) ?? second;
+      time += random.pick([200, 3 * second, 20 * second]);
     }
     return { plan: [...plan, ...at(time, { do: 'publish', value: 'the last one' })] };
   },
@@ -107,8 +107,8 @@ export const revokeDuringPartition: Scenario = {
   write: (random, nodes) => {
     const [near = 1, far = 2, ...rest] = random.sample(followers(nodes), nodes - 1);
     const others = rest.slice(0, Math.floor(rest.length / 2));
-    const lastsMs = random.pick([10 * second, minute, 5 * minute]) ?? minute;
-    const back = random.pick([near, far]) ?? near;
+    const lastsMs = random.pick([10 * second, minute, 5 * minute]);
+    const back = random.pick([near, far]);
     const later = 10 * second + lastsMs + minute;
     return {
       mustBeIn: [back],
@@ -144,7 +144,7 @@ export const revokeAndInviteUnheard: Scenario = {
         ...at(8 * second, { do: 'revoke', node }),
         ...at(12 * second, { do: 'invite', node }),
         ...publishes(15 * second, 2, 2 * second),
-        ...at(random.pick([20 * second, 2 * minute]) ?? minute, { do: 'mend' }),
+        ...at(random.pick([20 * second, 2 * minute]), { do: 'mend' }),
       ],
     };
   },

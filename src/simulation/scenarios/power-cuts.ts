@@ -47,7 +47,7 @@ export const powerCutOfTheLeader: Scenario = {
         // The cut hits between the last publish and the end of its flushes.
         ...cut(random, nodes, last + random.between(0, 1_200), 10 * second),
         ...at(back + 1_200, { do: 'start', node: 0 }),
-        ...publishes(back + 1_200, 3, random.pick([1, 500, 5_000]) ?? 500, `after ${round}`),
+        ...publishes(back + 1_200, 3, random.pick([1, 500, 5_000]), `after ${round}`),
       ];
     }),
   }),

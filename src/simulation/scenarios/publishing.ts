@@ -8,8 +8,8 @@ export const publishStorm: Scenario = {
   nodes: 15,
   nodesMin: 2,
   write: (random) => ({
-    fillerBytes: random.pick([0, 6_000, 30_000]) ?? 0,
-    plan: publishes(0, 100, random.pick([1, 20, 150]) ?? 20),
+    fillerBytes: random.pick([0, 6_000, 30_000]),
+    plan: publishes(0, 100, random.pick([1, 20, 150])),
   }),
 };
 
@@ -23,7 +23,7 @@ export const starvedLinks: Scenario = {
     fillerBytes: 40_000,
     plan: [
       ...at(0, { do: 'conditions', bytesPerMs: 8 }),
-      ...publishes(second, 6, random.pick([500, 5_000, 20_000]) ?? 5_000),
+      ...publishes(second, 6, random.pick([500, 5_000, 20_000])),
       ...at(4 * minute, { do: 'publish', value: 'the last one' }),
     ],
   }),

@@ -1,7 +1,7 @@
 /** Scenarios in which members that relay reports to the leader crash. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, followers, minute, publishes, second } from './steps.ts';
+import { at, followers, minute, outage, publishes, second } from './steps.ts';
 
 const rounds = 6;
 
@@ -23,10 +23,9 @@ export const relaysDie: Scenario = {
           const dying = random.sample(near, random.between(1, Math.ceil(near.length / 2)));
           return [
             ...at(from, { do: 'publish', value: `round ${round}`, heardWithinMs: 5 * second }),
-            ...dying.flatMap((node) => [
-              ...at(from + random.between(-2 * second, second), { do: 'crash', node }),
-              ...at(from + 10 * second, { do: 'start', node }),
-            ]),
+            ...dying.flatMap((node) =>
+              outage(node, from + random.between(-2 * second, second), from + 10 * second),
+            ),
           ];
         }).flat(),
       ],

@@ -1,6 +1,6 @@
 /** Scenarios in which removed nodes go on asking, and in which a thief prepares the grove against its recovery. */
 import type { Scenario } from './scenario.ts';
-import { at, minute, publishes, second } from './steps.ts';
+import { at, everybody, minute, publishes, second } from './steps.ts';
 
 export const removedAsksOn: Scenario = {
   name: 'removed-asks-on',
@@ -39,7 +39,7 @@ export const patientThief: Scenario = {
   nodesMin: 6,
   write: (random, nodes) => {
     const stolen = nodes - 1;
-    const members = Array.from({ length: nodes - 1 }, (_, node) => node);
+    const members = everybody(nodes - 1);
     // Node 3 recovers. It is removed first, so that it is a former member to all others.
     const others = members.filter((node) => node !== 0 && node !== 3);
     const removed = random.chance(0.8) ? [3, ...random.sample(others, random.below(others.length + 1))] : [];

@@ -1,7 +1,7 @@
 /** Nodes that stop, by a clean shutdown or a crash, and start again. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, everybody, followers, hour, minute, publishes, second } from './steps.ts';
+import { at, everybody, followers, hour, minute, outage, publishes, second } from './steps.ts';
 
 export const rollingRestarts: Scenario = {
   name: 'rolling-restarts',
@@ -13,8 +13,7 @@ export const rollingRestarts: Scenario = {
       ...random.sample(everybody(nodes), nodes).flatMap((node, index): Action[] => {
         const from = index * 6 * second;
         const how = random.chance(0.5) ? 'stop' : 'crash';
-        const back = from + 2 * second + random.between(second, 4 * second);
-        return [...at(from, { do: how, node }), ...at(back, { do: 'start', node })];
+        return outage(node, from, from + 2 * second + random.between(second, 4 * second), how);
       }),
       ...publishes(second, nodes, 6 * second),
     ],
@@ -31,7 +30,7 @@ export const leaderAwayForAWeek: Scenario = {
     const back = 7 * 24 * hour;
     const restarts = followers(nodes).flatMap((node): Action[] => {
       const from = random.between(hour, back - hour);
-      return [...at(from, { do: 'crash', node }), ...at(from + minute, { do: 'start', node })];
+      return outage(node, from, from + minute);
     });
     return {
       plan: [

@@ -1,6 +1,6 @@
 /** A scenario in which members with apps are restored without their recovery files. */
 import type { Scenario } from './scenario.ts';
-import { at, second } from './steps.ts';
+import { at, followers, second } from './steps.ts';
 
 const [app, window] = ['web', 'quiet-hours'];
 
@@ -13,7 +13,7 @@ export const restoredApps: Scenario = {
   write: (random, nodes) => {
     const publish = (time: number, name: string, value: string) => at(time, { do: 'publish', name, value });
     const plan = [...publish(0, 'greeting', 'first'), ...publish(0, window, 'always')];
-    const members = Array.from({ length: nodes - 1 }, (_, index) => index + 1);
+    const members = followers(nodes);
     for (const node of members)
       plan.push(
         ...at(5 * second, {

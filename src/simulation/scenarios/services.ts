@@ -3,7 +3,7 @@ import type { Action } from '../plan/index.ts';
 import { serviceParts } from '../plan/service-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
-import { at, second } from './steps.ts';
+import { at, outage, second } from './steps.ts';
 
 const roundMs = 8 * second;
 const rounds = 2;
@@ -42,8 +42,8 @@ export const unwellServices: Scenario = {
   write: (random, nodes) => {
     const node = nodes - 1;
     const moment = () => random.between(20 * second, 280 * second);
-    const [off, offAt, typoAt] = [random.pick([0, 1, node]) ?? 0, moment(), moment()];
-    const typist = random.pick([1, node]) ?? 1;
+    const [off, offAt, typoAt] = [random.pick([0, 1, node]), moment(), moment()];
+    const typist = random.pick([1, node]);
     const plan = [
       ...at(0, { do: 'publish', name: 'release', value: 'the first' }),
       ...at(second, { do: 'service', node, link: false, watched: true }),
@@ -51,8 +51,7 @@ export const unwellServices: Scenario = {
       ...at(typoAt, { do: 'service-file', node: typist, refused: true }),
       ...at(typoAt + 10 * second, { do: 'publish', value: 'beside the typo' }),
       ...at(typoAt + 40 * second, { do: 'service-file', node: typist, refused: false }),
-      ...at(offAt, { do: 'crash', node: off }),
-      ...at(offAt + 5 * second, { do: 'start', node: off }),
+      ...outage(off, offAt, offAt + 5 * second),
       ...at(260 * second, { do: 'publish', value: 'beside the outage' }),
       ...at(330 * second, { do: 'publish', name: 'release', value: 'the second' }),
     ];
@@ -95,15 +94,13 @@ function someFault(random: SeededRandom, node: number, time: number): Action[] {
         ...at(time, { do: 'service-restored', node, newMachine: random.chance(0.5) }),
         ...at(time + 500, { do: 'start', node }),
       ];
-    case 'off': {
-      const off = random.pick([0, 1, node]) ?? 0;
-      return [...at(time, { do: 'crash', node: off }), ...at(time + ms, { do: 'start', node: off })];
-    }
+    case 'off':
+      return outage(random.pick([0, 1, node]), time, time + ms);
     default:
       return at(time, {
         do: 'service-fault',
         node,
-        part: random.pick([...serviceParts, 'health', 'reload'] as const) ?? 'health',
+        part: random.pick([...serviceParts, 'health', 'reload'] as const),
         ms,
       });
   }

@@ -18,7 +18,7 @@ export const signedApps: Scenario = {
     const signers = (node: number): Instruction => ({
       do: 'signers',
       node,
-      keys: random.pick([['old', 'new'], ['old', 'new'], ['old', 'new'], ['old'], ['new'], []]) ?? [],
+      keys: random.pick([['old', 'new'], ['old', 'new'], ['old', 'new'], ['old'], ['new'], []]),
     });
     const moment = () => (random.pick(roundsMs) ?? 0) + random.between(-200, 1_500);
     const inTurn = (instructions: readonly Instruction[]) => {

@@ -19,6 +19,11 @@ export function publishes(from: number, count: number, everyMs: number, word = '
   }));
 }
 
+/** The node is down between the two times. */
+export function outage(node: number, from: number, until: number, how: 'crash' | 'stop' = 'crash'): Action[] {
+  return [...at(from, { do: how, node }), ...at(until, { do: 'start', node })];
+}
+
 /** Every node but the leader. */
 export function followers(nodes: number): number[] {
   return Array.from({ length: nodes - 1 }, (_, index) => index + 1);

@@ -15,7 +15,7 @@ export const tokensEnd: Scenario = {
     const [early, late] = [nodes - 2, nodes - 1];
     const endings: readonly (readonly Action[])[] = [
       at(20 * second, { do: 'withdraw-token', token: 'short' }, { do: 'withdraw-token', token: 'long' }),
-      at(20 * second, { do: 'clock', node: 0, skewMs: random.pick([-weekMs, weekMs]) ?? 0 }),
+      at(20 * second, { do: 'clock', node: 0, skewMs: random.pick([-weekMs, weekMs]) }),
       [
         ...at(15 * second, { do: 'backup', node: 0 }, { do: 'withdraw-token', token: 'long' }),
         ...at(20 * second, { do: 'crash', node: 0 }, { do: 'restore', node: 0 }, { do: 'start', node: 0 }),

@@ -40,6 +40,8 @@ export class SeededRandom implements Random {
   }
 
   /** One of a list; undefined when it is empty. */
+  pick<Item>(items: readonly [Item, ...Item[]]): Item;
+  pick<Item>(items: readonly Item[]): Item | undefined;
   pick<Item>(items: readonly Item[]): Item | undefined {
     return items[this.below(items.length)];
   }
