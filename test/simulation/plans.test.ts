@@ -60,7 +60,6 @@ describe('the plan of a run without a scenario', () => {
       crashes: 2,
       cutOff: 2,
       parts: 3,
-      valueBytes: 100,
     });
     const count = (instruction: string) => plan.filter((action) => action.do === instruction).length;
     expect(['break-links', 'crash', 'power-cut', 'start', 'partition', 'mend'].map(count)).toEqual([
@@ -68,8 +67,6 @@ describe('the plan of a run without a scenario', () => {
     ]);
     const [parts] = plan.flatMap((action) => (action.do === 'partition' ? [action.parts] : []));
     expect(parts?.flat().toSorted((left, right) => left - right)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
-    const [value] = plan.flatMap((action) => (action.do === 'publish' ? [action.value] : []));
-    expect(value).toHaveLength(100);
   });
 });
 

@@ -4,7 +4,13 @@
  * verification is believed.
  */
 import { createVerifier } from '../../keys/index.ts';
-import { canonicalBytes, signatureDomains, signedBytes, verifyTerms } from '../../protocol/index.ts';
+import {
+  canonicalBytes,
+  memoized,
+  signatureDomains,
+  signedBytes,
+  verifyTerms,
+} from '../../protocol/index.ts';
 import type { Payload } from '../../protocol/types.ts';
 import type { Check, World } from '../world/world.ts';
 
@@ -13,12 +19,11 @@ const verify = createVerifier();
 export function appliedIsVerified(): Check {
   const looked = new Map<number, string>();
   /** By payload object, signature and key: many nodes hold the same one. */
-  const verdicts = new WeakMap<object, Map<string, string | null>>();
+  const verdictsOn = memoized((_payload: object) => new Map<string, string | null>());
 
   function judge(world: World, current: { payload: object; signature: string; leader_key: string | null }) {
     const leaderKey = current.leader_key;
-    const known = verdicts.get(current.payload) ?? new Map<string, string | null>();
-    verdicts.set(current.payload, known);
+    const known = verdictsOn(current.payload);
     const name = `${current.signature} ${current.leader_key}`;
     const earlier = known.get(name);
     if (earlier !== undefined) return earlier;
@@ -43,11 +48,10 @@ export function appliedIsVerified(): Check {
       return current === null ? `does not have payload ${version.seq} at hand` : judge(world, current.signed);
     },
     atEnd: (world) =>
-      world.honest.flatMap((node) => {
-        const membership = node.store.membership();
-        if (membership === null) return [];
-        const verdict = judge(world, membership.signed);
-        return verdict === null ? [] : [{ node, detail: `its disk ${verdict}` }];
+      world.findings(({ store }) => {
+        const membership = store.membership();
+        const verdict = membership && judge(world, membership.signed);
+        return verdict && `its disk ${verdict}`;
       }),
   };
 }

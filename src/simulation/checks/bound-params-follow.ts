@@ -19,11 +19,9 @@ export function boundParamsFollow(): Check {
     name: 'bound-params-follow',
     afterStep: (_world, node) => (node.hasApps ? firstStray(node) : null),
     atEnd: (world) =>
-      world.honest.flatMap((node) => {
-        const detail =
-          node.hasApps && node.process !== null ? (firstStray(node) ?? firstUndelivered(node)) : null;
-        return detail === null ? [] : [{ node, detail }];
-      }),
+      world.findings((node) =>
+        node.hasApps && node.process !== null ? (firstStray(node) ?? firstUndelivered(node)) : null,
+      ),
   };
 }
 

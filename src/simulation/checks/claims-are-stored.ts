@@ -23,12 +23,11 @@ export function claimsAreStored(): Check {
       if (detail !== null) world.violate('claims-are-stored', node, detail);
     },
     atEnd: (world) =>
-      world.honest
-        .filter(({ process, version, onDisk }) => process !== null && version?.hash !== onDisk?.hash)
-        .map((node) => ({
-          node,
-          detail: `works with ${node.version?.seq ?? 'nothing'} and has ${node.onDisk?.seq ?? 'nothing'} on its disk`,
-        })),
+      world.findings(({ process, version, onDisk }) =>
+        process === null || version?.hash === onDisk?.hash
+          ? null
+          : `works with ${version?.seq ?? 'nothing'} and has ${onDisk?.seq ?? 'nothing'} on its disk`,
+      ),
   };
 }
 

@@ -2,6 +2,7 @@
  * Checks that a token lets no machine in once it has ended, nor more machines than it was made for. The check keeps its own book,
  * by the world's true time, and reads nothing of what the leader stored about the token.
  */
+import { memoized } from '../../protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 
@@ -22,14 +23,8 @@ interface BookedToken {
   ended: { readonly why: string; readonly disk: object | null } | null;
 }
 
-const books = new WeakMap<World, Map<string, BookedToken>>();
-
 /** The tokens of a world, by their names in the plan. */
-export function tokensOf(world: World): Map<string, BookedToken> {
-  const book = books.get(world) ?? new Map<string, BookedToken>();
-  books.set(world, book);
-  return book;
-}
+export const tokensOf = memoized((_world: World) => new Map<string, BookedToken>());
 
 /** Why the token must refuse a new machine now; null when it may admit one. */
 export function endOf(world: World, { issuer, ended, starts, endsAt }: BookedToken): string | null {
@@ -54,7 +49,7 @@ export function endedTokensStayEnded(): Check {
   return {
     name,
     afterChange: (world, node) => {
-      for (const token of books.get(world)?.values() ?? []) {
+      for (const token of tokensOf(world).values()) {
         if (token.issuer !== node || node.context === null || node.context.membership?.role === 'leader')
           continue;
         // The disk decides: a starting process has not read it yet.

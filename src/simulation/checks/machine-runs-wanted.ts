@@ -56,22 +56,12 @@ export function machineRunsWanted(): Check {
 }
 
 export function shopsDown(world: World): readonly Finding[] {
-  return world.honest.flatMap((node) => {
-    const { machine } = node;
-    if (
-      machine === null ||
-      !proven.has(machine) ||
-      (machine.serving !== null && machine.afterReboot !== null)
-    )
-      return [];
+  return world.findings(({ machine, store }) => {
+    if (machine === null || !proven.has(machine)) return null;
+    if (machine.serving !== null && machine.afterReboot !== null) return null;
     // An app in whose runs the node has ended too often waits for the leader's `retry`.
-    if (node.store.apps.app(shopApp)?.phase.is === 'stopped') return [];
-    return [
-      {
-        node,
-        detail: `has a shop that worked once, and that ${machine.serving === null ? 'is down' : 'would not start after a reboot'}`,
-      },
-    ];
+    if (store.apps.app(shopApp)?.phase.is === 'stopped') return null;
+    return `has a shop that worked once, and that ${machine.serving === null ? 'is down' : 'would not start after a reboot'}`;
   });
 }
 

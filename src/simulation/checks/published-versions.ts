@@ -26,9 +26,8 @@ export function addPublished(
   return added;
 }
 
-export function buildsOn(later: Published, earlier: Published): boolean {
-  for (let step: Published | null = later; step !== null; step = step.parent)
-    if (step === earlier) return true;
+export function buildsOn<Step extends { readonly parent: Step | null }>(later: Step, earlier: Step): boolean {
+  for (let step: Step | null = later; step !== null; step = step.parent) if (step === earlier) return true;
   return false;
 }
 

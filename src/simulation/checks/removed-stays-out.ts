@@ -2,6 +2,7 @@
  * A node sends a former member no payload but the one that removed it, and no reports and no addresses, whatever the
  * former member claims to hold. Judged by the lines that leave the node.
  */
+import { memoized } from '../../protocol/index.ts';
 import type { Json, Member } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';
@@ -12,15 +13,12 @@ const name = 'removed-stays-out';
 
 export function removedStaysOut(): Check {
   /** Nodes of a world share their payloads, and a large one is sent thousands of times. */
-  const listed = new WeakMap<object, ReadonlySet<string>>();
-  const lists = (members: readonly (Member | string)[], fingerprint: string) => {
-    const known =
-      listed.get(members) ?? new Set(members.map((one) => (typeof one === 'string' ? one : one.fp)));
-    listed.set(members, known);
-    return known.has(fingerprint);
-  };
+  const listedIn = memoized(
+    (members: readonly (Member | string)[]) =>
+      new Set(members.map((one) => (typeof one === 'string' ? one : one.fp))),
+  );
   const inPayload = (payload: PayloadJson | undefined, fingerprint: string) =>
-    payload !== undefined && lists(payload.members as unknown as readonly Member[], fingerprint);
+    payload !== undefined && listedIn(payload.members as unknown as readonly Member[]).has(fingerprint);
   /** The version before it listed the peer, so that it has no value that was published after the removal. */
   const isRemoval = ({ store }: SimulatedNode, payload: PayloadJson, fingerprint: string) =>
     inPayload(store.payloadAt(Number(payload.seq) - 1)?.signed.payload, fingerprint);
@@ -37,7 +35,7 @@ export function removedStaysOut(): Check {
         world.violate(name, node, `sent ${peer} payload ${payload.seq}, which is later than its removal`);
       } else if (message.type === 'reports' || message.type === 'peers') {
         const { membership, revoked } = node.context ?? {};
-        if (membership == null || revoked === true || lists(membership.members, fingerprint)) return;
+        if (membership == null || revoked === true || listedIn(membership.members).has(fingerprint)) return;
         world.violate(
           name,
           node,

@@ -5,11 +5,10 @@ export function requestsAreAnswered(): Check {
   return {
     name: 'requests-are-answered',
     atEnd: (world) =>
-      world.honest
-        .filter(({ process, unanswered }) => process !== null && unanswered.size > 0)
-        .map((node) => ({
-          node,
-          detail: `has not answered ${[...node.unanswered.values()].slice(0, 4).join(', ')}`,
-        })),
+      world.findings(({ process, unanswered }) =>
+        process === null || unanswered.size === 0
+          ? null
+          : `has not answered ${[...unanswered.values()].slice(0, 4).join(', ')}`,
+      ),
   };
 }

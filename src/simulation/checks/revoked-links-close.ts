@@ -19,11 +19,7 @@ export function revokedLinksClose(): Check {
       };
       world.later(closedWithinMs, look, node.number);
     },
-    atEnd: (world) =>
-      world.honest.flatMap((node) => {
-        const detail = strangerOf(world, node);
-        return detail === null ? [] : [{ node, detail }];
-      }),
+    atEnd: (world) => world.findings((node) => strangerOf(world, node)),
   };
 }
 

@@ -13,11 +13,7 @@ import { textByTheRules } from './values-by-the-rules.ts';
 export function serviceRunsWhatWorked(): Check {
   return {
     name: 'service-runs-what-worked',
-    atEnd: (world) =>
-      world.honest.flatMap((node) => {
-        const detail = serviceProblem(world, node);
-        return detail === null ? [] : [{ node, detail }];
-      }),
+    atEnd: (world) => world.findings((node) => serviceProblem(world, node)),
   };
 }
 

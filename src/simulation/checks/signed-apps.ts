@@ -87,23 +87,17 @@ export function assignedAppsRun(): Check {
 }
 
 export function signedAppsBehind(world: World) {
-  return world.honest.flatMap((node) => {
+  return world.findings((node) => {
     const { keys } = node.signers;
-    if (
-      keys === null ||
-      node.process === null ||
-      !payloadOnDisk(node)?.members.some(({ fp }) => fp === node.fingerprint)
-    )
-      return [];
-    if (node.files.text(signedFile)?.includes('wrong'))
-      return [{ node, detail: 'keeps an unhealthy definition' }];
+    if (keys === null || node.process === null) return null;
+    if (!payloadOnDisk(node)?.members.some(({ fp }) => fp === node.fingerprint)) return null;
+    if (node.files.text(signedFile)?.includes('wrong')) return 'keeps an unhealthy definition';
     const title = assignedTitle(node);
     // A change that the node's restarts cut short twice is undone, however good it is.
     const mayBeUndone = node.starts > 2 && node.store.apps.app(signedApp)?.phase.is === 'undone';
     const mustFollow =
       title === '' || (title.includes('good') && keys.includes(keyOf(title)) && !mayBeUndone);
-    const detail = mustFollow ? lackOf(node) : null;
-    return detail === null ? [] : [{ node, detail }];
+    return mustFollow ? lackOf(node) : null;
   });
 }
 

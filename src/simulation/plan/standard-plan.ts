@@ -3,8 +3,6 @@ import { SeededRandom } from '../world/seeded-random.ts';
 import type { Action, Plan } from './action.ts';
 
 export interface StandardFaults {
-  /** Bytes of the param that changes. */
-  readonly valueBytes: number;
   /** Share of the links that breaks at each publish. */
   readonly breakLinks: number;
   /** Nodes that die during the run, and start again after a while. */
@@ -15,7 +13,7 @@ export interface StandardFaults {
   readonly parts: number;
 }
 
-export const noFaults: StandardFaults = { valueBytes: 0, breakLinks: 0, crashes: 0, cutOff: 0, parts: 0 };
+export const noFaults: StandardFaults = { breakLinks: 0, crashes: 0, cutOff: 0, parts: 0 };
 
 /** Publishes come so far apart. */
 const gapMs = { least: 500, most: 1_500 };
@@ -26,13 +24,13 @@ const partedMs = 45_000;
 export function standardPlan(
   options: { readonly seed: number; readonly nodes: number; readonly publishes: number } & StandardFaults,
 ): Plan {
-  const { seed, nodes, publishes, valueBytes, breakLinks, crashes, cutOff, parts } = options;
+  const { seed, nodes, publishes, breakLinks, crashes, cutOff, parts } = options;
   const random = new SeededRandom(seed, 'plan');
   const actions: Action[] = [];
   let at = 0;
   for (let count = 1; count <= publishes; count += 1) {
     at += random.between(gapMs.least, gapMs.most);
-    actions.push({ at, do: 'publish', value: `${count} `.padEnd(valueBytes, 'x') });
+    actions.push({ at, do: 'publish', value: `${count} ` });
     // Links break at the moment of the publish, while the payload is travelling.
     if (breakLinks > 0) actions.push({ at: at + 1, do: 'break-links', share: breakLinks });
   }

@@ -6,7 +6,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { expandHome, readTextFile } from '../../files/index.ts';
 import { errorText, parseAddress } from '../../protocol/index.ts';
 import { onRepeatedOption, withoutCodeFence } from '../../text/index.ts';
-import { noFaults, type Plan, parsePlan } from '../plan/index.ts';
+import { type Plan, parsePlan } from '../plan/index.ts';
 import { scenarioNamed, scenarios } from '../scenarios/index.ts';
 import type { Job, JobFiles } from './job.ts';
 
@@ -146,7 +146,7 @@ export function simulationCommand(): Command {
         .argParser(whole(1, 64))
         .default(availableParallelism(), 'as many as there are processors'),
     )
-    .addOption(new Option('--no-shrink', 'leave a failing plan as it is'))
+    .option('--no-shrink', 'leave a failing plan as it is')
     .addHelpText(
       'after',
       `
@@ -193,7 +193,6 @@ function toOptions(raw: RawOptions): SimOptions {
       loss: raw.loss,
       payloadBytes: raw.payloadBytes,
       faults: {
-        ...noFaults,
         breakLinks: raw.breakLinks,
         crashes: raw.crash,
         cutOff: raw.powerCut,
@@ -215,20 +214,14 @@ function toOptions(raw: RawOptions): SimOptions {
 }
 
 function whole(least: number, most: number): (text: string) => number {
-  return (text) => {
-    const value = Number(text);
-    if (!/^\d+$/.test(text) || value < least || value > most)
-      throw new InvalidArgumentError(`It is a whole number from ${least} to ${most}.`);
-    return value;
-  };
+  return number(least, most, { form: /^\d+$/, kind: 'a whole number' });
 }
 
-function number(least: number, most: number): (text: string) => number {
-  return (text) => {
+function number(least: number, most: number, { form = /^\d+(\.\d+)?$/, kind = 'a number' } = {}) {
+  return (text: string): number => {
     const value = Number(text);
-    if (!/^\d+(\.\d+)?$/.test(text) || value < least || value > most)
-      throw new InvalidArgumentError(`It is a number from ${least} to ${most}.`);
-    return value;
+    if (form.test(text) && value >= least && value <= most) return value;
+    throw new InvalidArgumentError(`It is ${kind} from ${least} to ${most}.`);
   };
 }
 

@@ -5,7 +5,7 @@
 import { totalmem } from 'node:os';
 import { Worker } from 'node:worker_threads';
 import { setFlagsOfRuns, youngMb } from './heap.ts';
-import type { Job, JobDone, JobProgress } from './job.ts';
+import type { Job, JobAnswer, JobDone, JobProgress } from './job.ts';
 
 export class JobBrokenError extends Error {}
 
@@ -29,9 +29,9 @@ export async function runAll(
       for (let index = next++; index < jobs.length; index = next++) {
         const job = jobs[index];
         if (job === undefined) return;
-        const place = index;
+
         const result = await runOne(worker, job, options.progress);
-        results[place] = result;
+        results[index] = result;
         options.done(result);
       }
     } catch (error) {
@@ -59,7 +59,7 @@ function runOne(worker: Worker, job: Job, progress: (progress: JobProgress) => v
       worker.off('message', hear).off('error', fail).off('exit', end);
       action();
     };
-    const hear = (answer: JobDone | JobProgress | { kind: 'broken'; message: string }) => {
+    const hear = (answer: JobAnswer) => {
       if (answer.kind === 'progress') progress(answer);
       else if (answer.kind === 'done') settle(() => resolve(answer));
       else settle(() => reject(new JobBrokenError(answer.message)));

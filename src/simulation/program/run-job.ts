@@ -99,11 +99,11 @@ function planOf(job: Job, nodes: number): Plan {
 
 function writeFiles(job: Job, played: Played): void {
   const { trace, mermaid, plot } = job.files;
-  const { world, settledAt } = played;
+  const { world } = played;
   if (trace !== null) writeTrace(trace, traceHeadOf(played, job.scenario), world.trace.records);
   if (mermaid !== null)
     writeFileSync(mermaid, mermaidOf(world.trace.records, job.files.window ?? windowOf(played)));
-  if (plot !== null) writeFileSync(plot, spreadPlot({ ...played, settledAt }));
+  if (plot !== null) writeFileSync(plot, spreadPlot(played));
 }
 
 /** What follows the first publish of the plan. */

@@ -14,7 +14,7 @@ interface PlotOptions {
   readonly title: string;
   readonly subtitle: string;
   readonly x: { readonly label: string; readonly log?: boolean };
-  readonly y: { readonly label: string; readonly from?: number };
+  readonly y: { readonly label: string };
   readonly series: readonly Series[];
 }
 
@@ -34,9 +34,9 @@ export function plotSvg(options: PlotOptions): string {
   const least = Math.min(...xs, Number.POSITIVE_INFINITY);
   const domain = [points.length === 0 ? (isLog ? 1 : 0) : least, Math.max(...xs, isLog ? 10 : 1)];
   const x = (isLog ? scaleLog() : scaleLinear()).domain(domain).range([margin.left, right]);
-  const from = options.y.from ?? 0;
+
   const y = scaleLinear()
-    .domain([from, Math.max(...ys, from + 1)])
+    .domain([0, Math.max(...ys, 1)])
     .nice()
     .range([bottom, margin.top]);
   const path = lineThrough<readonly [number, number]>(

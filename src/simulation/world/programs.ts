@@ -2,11 +2,9 @@
  * The commands that apps run on a node's machine. A running command survives the death of the node's process, as a
  * real one does, until it ends or somebody stops it.
  */
+import type { Clock } from '../../ports/index.ts';
 
-interface Timers {
-  setTimeout(callback: () => void, delayMs: number): unknown;
-  clearTimeout(handle: unknown): void;
-}
+export type Timers = Pick<Clock, 'setTimeout' | 'clearTimeout'>;
 
 export interface Program {
   /** Of the run; unique on one disk. */

@@ -6,40 +6,27 @@
 import { createAppChanges } from '../../deploy/apps/changes/app-changes.ts';
 import type { AppSignal } from '../../deploy/apps/rules/app-types.ts';
 import type {
-  ActionOutcome,
   AppActions,
   AppChanges,
   AppJournal,
   FileComparison,
-  FileDraft,
   FileLedger,
   FileSeals,
-  FlushRequest,
-  FoundFile,
   HookEnd,
   HookHandler,
   HookRun,
   HookRunner,
-  PutRequest,
-  ReloadRequest,
   RenderRequest,
-  RenderResult,
   RestartRequest,
-  StageRequest,
   UnitRequest,
   UnitRunState,
 } from '../../deploy/ports.ts';
 import type { SecretBox, SecretFailure, SecretPlace } from '../../ports/index.ts';
 import type { Result } from '../../protocol/types.ts';
 import type { ModelledMachine } from './modelled-machine.ts';
-import { type ParamValues, Programs } from './programs.ts';
+import { type ParamValues, Programs, type Timers } from './programs.ts';
 import { simulatedCopies } from './simulated-copies.ts';
 import { renderedText, SimulatedFiles } from './simulated-files.ts';
-
-interface Timers {
-  setTimeout(callback: () => void, delayMs: number): unknown;
-  clearTimeout(handle: unknown): void;
-}
 
 /** How a run goes. */
 export interface HookBehaviour {
@@ -230,21 +217,18 @@ export class SimulatedHooks implements HookRunner, AppActions {
     this.#timers.setTimeout(done, 0);
   }
 
-  compareFile(request: RenderRequest, done: (outcome: ActionOutcome<FileComparison>) => void): () => void {
-    return this.#soon(() => done({ ok: true, result: this.standing(request) }));
-  }
+  compareFile: AppActions['compareFile'] = (request, done) =>
+    this.#soon(() => done({ ok: true, result: this.standing(request) }));
 
   restartsNode(command: readonly string[]): boolean {
     return command.includes('restarts-the-node');
   }
 
-  unitInvocation(_request: unknown, done: (outcome: ActionOutcome<string | null>) => void): () => void {
-    return this.#soon(() => done({ ok: true, result: this.invocation() }));
-  }
+  unitInvocation: AppActions['unitInvocation'] = (_request, done) =>
+    this.#soon(() => done({ ok: true, result: this.invocation() }));
 
-  compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitRunState>) => void): () => void {
-    return this.#soon(() => done({ ok: true, result: this.unitStanding(request) }));
-  }
+  compareUnit: AppActions['compareUnit'] = (request, done) =>
+    this.#soon(() => done({ ok: true, result: this.unitStanding(request) }));
 
   watchFiles(_paths: readonly string[], changed: (path: string) => void): () => void {
     this.wrote = changed;
@@ -257,7 +241,7 @@ export class SimulatedHooks implements HookRunner, AppActions {
     return target;
   }
 
-  draftFile(request: RenderRequest, done: (outcome: ActionOutcome<FileDraft>) => void): () => void {
+  draftFile: AppActions['draftFile'] = (request, done) => {
     this.rendered.push(request);
     const text = renderedText(request);
     const found = this.files.file(request.render.target);
@@ -269,22 +253,18 @@ export class SimulatedHooks implements HookRunner, AppActions {
       madeFrom: request.stamp,
     };
     return this.#soon(() => done({ ok: true, result }));
-  }
+  };
 
-  readFile(target: string, done: (outcome: ActionOutcome<FoundFile | null>) => void): () => void {
+  readFile: AppActions['readFile'] = (target, done) => {
     const file = this.files.file(target);
     const result = file && { content: { bytes: file.bytes, mode: file.mode }, seal: file.seal };
     return this.#soon(() => done({ ok: true, result }));
-  }
+  };
 
-  stageFile({ app }: StageRequest, done: (outcome: ActionOutcome<string>) => void): () => void {
-    return this.#soon(() => done({ ok: true, result: `/candidates/${app}` }));
-  }
+  stageFile: AppActions['stageFile'] = ({ app }, done) =>
+    this.#soon(() => done({ ok: true, result: `/candidates/${app}` }));
 
-  putFile(
-    { target, content, madeFrom }: PutRequest,
-    done: (outcome: ActionOutcome<RenderResult>) => void,
-  ): () => void {
+  putFile: AppActions['putFile'] = ({ target, content, madeFrom }, done) => {
     const { reach, isDead } = this.#host;
     const found = this.files.file(target);
     const changed =
@@ -298,34 +278,30 @@ export class SimulatedHooks implements HookRunner, AppActions {
     reach('after-file');
     const file = { target, seal: this.files.file(target)?.seal ?? 'missing', madeFrom };
     return this.#soon(() => done({ ok: true, result: { changed, file, kept: null } }));
-  }
+  };
 
-  signalProcess(
-    signal: AppSignal,
-    done: (outcome: ActionOutcome<{ readonly pid: number }>) => void,
-  ): () => void {
+  signalProcess: AppActions['signalProcess'] = (signal, done) => {
     this.signalled.push(signal);
     return this.#soon(() => done({ ok: true, result: { pid: 77 } }));
-  }
+  };
 
-  restartUnit(request: RestartRequest, done: (outcome: ActionOutcome<HookEnd>) => void): () => void {
+  restartUnit: AppActions['restartUnit'] = (request, done) => {
     this.restarted.push(request);
     this.#machine?.restart();
     const end = endOf({ exitCode: 0, timedOut: false, output: '' });
     return this.#soon(() => done({ ok: true, result: end }));
-  }
+  };
 
-  reloadUnits({ unit }: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void {
+  reloadUnits: AppActions['reloadUnits'] = ({ unit }, done) => {
     if (unit === null || this.#machine?.needsReload === true) this.#machine?.reloadUnits();
     return this.#soon(() => done({ ok: true, result: null }));
-  }
+  };
 
-  flushDisks(_request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void {
-    return this.#soon(() => {
+  flushDisks: AppActions['flushDisks'] = (_request, done) =>
+    this.#soon(() => {
       this.#machine?.flush();
       done({ ok: true, result: null });
     });
-  }
 
   stopUnits: AppActions['stopUnits'] = (_request, done) => {
     done({ ok: true, result: [] });

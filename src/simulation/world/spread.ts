@@ -49,10 +49,6 @@ export class SpreadBook {
     return [...this.#spreads.values()];
   }
 
-  of(seq: number): Spread | undefined {
-    return this.#spreads.get(seq);
-  }
-
   published(
     seq: number,
     at: { readonly asked: number; readonly stored: number },

@@ -29,8 +29,7 @@ const hashedTogether = 65_536;
 
 export class Trace {
   readonly keeps: boolean;
-  /** Records so far. */
-  count = 0;
+
   /** Records dropped from the beginning of what is kept. */
   dropped = 0;
   #records: TraceRecord[] = [];
@@ -42,7 +41,6 @@ export class Trace {
   }
 
   add(record: TraceRecord): void {
-    this.count += 1;
     this.#unhashed += `${record.at} ${record.node} ${record.event} ${record.peer ?? ''} ${record.detail}\n`;
     if (this.#unhashed.length >= hashedTogether) this.#hashAll();
     if (!this.keeps) return;
