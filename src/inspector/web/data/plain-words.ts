@@ -18,113 +18,64 @@ export function stateWords(status: GroveStatus): { readonly word: string; readon
   return states[status.state] ?? { word: status.state, tone: 'quiet' };
 }
 
+/** `{name}` stands for a field of the event's data. A fingerprint is shown as the name of its node. */
+const sentences: { readonly [type: string]: string } = {
+  'grove.payload-received': 'Version {seq} came from {peer_fp}',
+  'grove.app-unhealthy': 'The app {app} is unhealthy on {fp}',
+  'grove.app-healthy': 'The app {app} is healthy again on {fp}',
+  'grove.payload-rejected': 'A version from {peer_fp} was refused: {reason}',
+  'grove.publish-rejected': 'A change was refused: {reason}',
+  'grove.peer-connected': 'Linked with {fp} ({direction}, {address})',
+  'grove.peer-disconnected': 'Link with {fp} ended: {reason}',
+  'grove.member-revoked': '{fp} was revoked',
+  'grove.fork-detected': 'The leader signed version {seq} twice, with different contents',
+  'grove.identity-conflict': 'Two processes use the key of {fp}',
+  'grove.retry-asked': 'The leader asked this node to try again what it undid or failed',
+  'grove.resume-asked': 'The leader asked this node to end the hold of {app}',
+  'grove.restart-asked': 'The leader asked this node to restart {app}',
+  'grove.leader-state-recovered': 'The leader found its own newer version {seq} and goes on from there',
+  'grove.leader-replaced': '{leader_fp} leads the grove instead of {old_leader_fp} (version {seq})',
+  'grove.joined': 'Joined the grove of {leader_fp} at version {seq}',
+  'grove.left': 'Left the grove',
+  'grove.store-degraded': 'Writing failed: {detail}',
+  'grove.store-recovered': 'Writing works again',
+  'grove.store-repaired': 'The disk had damaged the stored grove; this node has version {seq}',
+  'grove.store-healed': 'The damaged database was made anew: {detail}',
+  'grove.param-applied': '{app}: {app_param} follows {grove_param} (version {seq})',
+  'grove.param-deferred': '{app}: {app_param} waits: {reason}',
+  'grove.mapping-created': '{app}: {app_param} follows {grove_param} from now on',
+  'grove.mapping-removed': '{app}: {app_param} no longer follows {grove_param}',
+  AppRegistered: 'The app {app} was created',
+  AppChanged: 'The app {app} has another definition',
+  AppConfirmed: '{app}: the change was confirmed',
+  AppRolledBack: '{app}: the change was undone: {reason}',
+  AppUnhealthy: 'The app {app} is unhealthy: {reason}',
+  AppHealthy: 'The app {app} is healthy again',
+  AppHeld: 'The app {app} is held',
+  AppResumed: 'The app {app} is no longer held',
+  AppDeregistered: 'The app {app} was removed',
+  ParamSet: '{app}: {param} was set',
+  ParamUnset: '{app}: {param} was unset',
+  OperationStarted: '{app}: {kind} begins ({reason})',
+  OperationFinished: '{app}: {kind} {outcome} after {duration_ms} ms',
+};
+
+const trialEvent = /^grove\.trial-(started|passed|paused|resumed|widened|promoted|aborted)$/;
+
 /** One line about an event. Unknown ones are shown with their data. */
 export function eventWords({ type, data }: EventRecord): string {
-  const text = (name: string): string => wordOf(data[name]);
-  const node = (name: string): string => (typeof data[name] === 'string' ? nameOf(data[name]) : 'a node');
-  switch (type) {
-    case 'grove.payload-received':
-      return `Version ${text('seq')} came from ${node('peer_fp')}`;
-    case 'grove.payload-applied':
-      return `Version ${text('seq')} was applied${changedWords(data)}`;
-    case 'grove.app-unhealthy':
-      return `The app ${text('app')} is unhealthy on ${node('fp')}`;
-    case 'grove.app-healthy':
-      return `The app ${text('app')} is healthy again on ${node('fp')}`;
-    case 'grove.payload-rejected':
-      return `A version from ${node('peer_fp')} was refused: ${text('reason')}`;
-    case 'grove.publish-rejected':
-      return `A change was refused: ${text('reason')}`;
-    case 'grove.peer-connected':
-      return `Linked with ${node('fp')} (${text('direction')}, ${text('address')})`;
-    case 'grove.peer-disconnected':
-      return `Link with ${node('fp')} ended: ${text('reason')}`;
-    case 'grove.member-revoked':
-      return `${node('fp')} was revoked`;
-    case 'grove.fork-detected':
-      return `The leader signed version ${text('seq')} twice, with different contents`;
-    case 'grove.identity-conflict':
-      return `Two processes use the key of ${node('fp')}`;
-    case 'grove.retry-asked':
-      return 'The leader asked this node to try again what it undid or failed';
-    case 'grove.resume-asked':
-      return `The leader asked this node to end the hold of ${text('app')}`;
-    case 'grove.restart-asked':
-      return `The leader asked this node to restart ${text('app')}`;
-    case 'grove.leader-state-recovered':
-      return `The leader found its own newer version ${text('seq')} and goes on from there`;
-    case 'grove.leader-replaced':
-      return `${node('leader_fp')} leads the grove instead of ${node('old_leader_fp')} (version ${text('seq')})`;
-    case 'grove.joined':
-      return `Joined the grove of ${node('leader_fp')} at version ${text('seq')}`;
-    case 'grove.left':
-      return 'Left the grove';
-    case 'grove.store-degraded':
-      return `Writing failed: ${text('detail')}`;
-    case 'grove.store-recovered':
-      return 'Writing works again';
-    case 'grove.store-repaired':
-      return `The disk had damaged the stored grove; this node has version ${text('seq')}`;
-    case 'grove.store-healed':
-      return `The damaged database was made anew: ${text('detail')}`;
-    case 'grove.trial-started':
-    case 'grove.trial-passed':
-    case 'grove.trial-paused':
-    case 'grove.trial-resumed':
-    case 'grove.trial-widened':
-    case 'grove.trial-promoted':
-    case 'grove.trial-aborted':
-      return `Trial ${text('trial')} ${type.replace('grove.trial-', '')}${typeof data.reason === 'string' ? `: ${data.reason}` : ''}`;
-    case 'grove.param-applied':
-      return `${text('app')}: ${text('app_param')} follows ${text('grove_param')} (version ${text('seq')})`;
-    case 'grove.param-deferred':
-      return `${text('app')}: ${text('app_param')} waits: ${text('reason')}`;
-    default:
-      return (
-        appWords(type, text) ??
-        `${type} ${Object.entries(data)
-          .map(([name, value]) => `${name} ${wordOf(value)}`)
-          .join(', ')}`
-      );
-  }
-}
-
-/** Events of local apps; null for any other. */
-function appWords(type: string, text: (name: string) => string): string | null {
-  switch (type) {
-    case 'grove.mapping-created':
-      return `${text('app')}: ${text('app_param')} follows ${text('grove_param')} from now on`;
-    case 'grove.mapping-removed':
-      return `${text('app')}: ${text('app_param')} no longer follows ${text('grove_param')}`;
-    case 'AppRegistered':
-      return `The app ${text('app')} was created`;
-    case 'AppChanged':
-      return `The app ${text('app')} has another definition`;
-    case 'AppConfirmed':
-      return `${text('app')}: the change was confirmed`;
-    case 'AppRolledBack':
-      return `${text('app')}: the change was undone: ${text('reason')}`;
-    case 'AppUnhealthy':
-      return `The app ${text('app')} is unhealthy: ${text('reason')}`;
-    case 'AppHealthy':
-      return `The app ${text('app')} is healthy again`;
-    case 'AppHeld':
-      return `The app ${text('app')} is held`;
-    case 'AppResumed':
-      return `The app ${text('app')} is no longer held`;
-    case 'AppDeregistered':
-      return `The app ${text('app')} was removed`;
-    case 'ParamSet':
-      return `${text('app')}: ${text('param')} was set`;
-    case 'ParamUnset':
-      return `${text('app')}: ${text('param')} was unset`;
-    case 'OperationStarted':
-      return `${text('app')}: ${text('kind')} begins (${text('reason')})`;
-    case 'OperationFinished':
-      return `${text('app')}: ${text('kind')} ${text('outcome')} after ${text('duration_ms')} ms`;
-    default:
-      return null;
-  }
+  if (type === 'grove.payload-applied') return `Version ${wordOf(data.seq)} was applied${changedWords(data)}`;
+  const [, step] = trialEvent.exec(type) ?? [];
+  if (step !== undefined)
+    return `Trial ${wordOf(data.trial)} ${step}${typeof data.reason === 'string' ? `: ${data.reason}` : ''}`;
+  const filled = sentences[type]?.replace(/\{(\w+)\}/g, (_mark, name: string) => {
+    const value = data[name];
+    if (!name.endsWith('fp')) return wordOf(value);
+    return typeof value === 'string' ? nameOf(value) : 'a node';
+  });
+  if (filled !== undefined) return filled;
+  const fields = Object.entries(data).map(([name, value]) => `${name} ${wordOf(value)}`);
+  return `${type} ${fields.join(', ')}`;
 }
 
 function changedWords(data: { readonly [name: string]: Json }): string {
