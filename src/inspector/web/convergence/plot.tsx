@@ -105,11 +105,8 @@ function optionsOf(names: readonly string[], parent: HTMLElement): uPlot.Options
       {
         ...axis,
         size: 62,
-        filter: (_plot, ticks) => ticks.map((ms) => (isDecade(ms) ? ms : null)),
-        grid: {
-          ...grid,
-          filter: (_plot: uPlot, ticks: number[]) => ticks.map((ms) => (isDecade(ms) ? ms : null)),
-        },
+        filter: onlyDecades,
+        grid: { ...grid, filter: onlyDecades },
         values: (_plot, ticks) => ticks.map((ms) => (ms === null ? '' : delayWords(ms))),
       },
     ],
@@ -133,9 +130,8 @@ function optionsOf(names: readonly string[], parent: HTMLElement): uPlot.Options
 }
 
 /** Powers of ten alone have a line and a label. */
-function isDecade(ms: number): boolean {
-  const power = Math.log10(ms);
-  return Math.abs(power - Math.round(power)) < 1e-9;
+function onlyDecades(_plot: uPlot, ticks: number[]): (number | null)[] {
+  return ticks.map((ms) => (Math.abs(Math.log10(ms) - Math.round(Math.log10(ms))) < 1e-9 ? ms : null));
 }
 
 /** A canvas knows nothing of `light-dark()`: the browser works a colour out when an element has it. */

@@ -1,15 +1,11 @@
 /** Moves and scales a drawing inside its frame: by wheel, drag, pinch, keyboard and buttons. */
+import type { Box, Point } from '../../charts/index.ts';
 
 export interface Zoom {
   fit(): void;
   by(factor: number): void;
   /** Brings a box of the drawing to the middle, at a scale that can be read. */
-  show(box: {
-    readonly x: number;
-    readonly y: number;
-    readonly width: number;
-    readonly height: number;
-  }): void;
+  show(box: Box): void;
   readonly scale: () => number;
   stop(): void;
 }
@@ -21,10 +17,7 @@ const margin = 6;
 /** The buttons stand there. */
 const topMargin = 48;
 
-interface Size {
-  readonly width: number;
-  readonly height: number;
-}
+type Size = Omit<Box, keyof Point>;
 
 /** `layer` is moved, `frame` listens. `drawing` is the size of what the layer holds. */
 export function createZoom(frame: SVGSVGElement, layer: SVGGElement, drawing: Size): Zoom {
@@ -127,40 +120,31 @@ function onKey(event: KeyboardEvent, moves: Moves): void {
 
 /** One pointer drags, two pinch. */
 function listenPointers(frame: SVGSVGElement, moves: Moves, signal: AbortSignal): void {
-  const pointers = new Map<number, { readonly x: number; readonly y: number }>();
-  frame.addEventListener(
-    'pointerdown',
-    (event) => {
-      pointers.set(event.pointerId, { x: event.clientX, y: event.clientY });
-      frame.setPointerCapture(event.pointerId);
-    },
-    { signal },
-  );
-  frame.addEventListener(
-    'pointermove',
-    (event) => {
-      const before = pointers.get(event.pointerId);
-      if (before === undefined) return;
-      const other = [...pointers].find(([id]) => id !== event.pointerId)?.[1];
-      const now = { x: event.clientX, y: event.clientY };
-      if (other === undefined) moves.move(now.x - before.x, now.y - before.y);
-      else {
-        const { left, top } = frame.getBoundingClientRect();
-        const factor = distance(now, other) / Math.max(1, distance(before, other));
-        moves.zoomAt(factor, (now.x + other.x) / 2 - left, (now.y + other.y) / 2 - top);
-      }
-      pointers.set(event.pointerId, now);
-    },
-    { signal },
-  );
+  const pointers = new Map<number, Point>();
+  const press = (event: PointerEvent) => {
+    pointers.set(event.pointerId, { x: event.clientX, y: event.clientY });
+    frame.setPointerCapture(event.pointerId);
+  };
+  const move = (event: PointerEvent) => {
+    const before = pointers.get(event.pointerId);
+    if (before === undefined) return;
+    const other = [...pointers].find(([id]) => id !== event.pointerId)?.[1];
+    const now = { x: event.clientX, y: event.clientY };
+    if (other === undefined) moves.move(now.x - before.x, now.y - before.y);
+    else {
+      const { left, top } = frame.getBoundingClientRect();
+      const factor = distance(now, other) / Math.max(1, distance(before, other));
+      moves.zoomAt(factor, (now.x + other.x) / 2 - left, (now.y + other.y) / 2 - top);
+    }
+    pointers.set(event.pointerId, now);
+  };
+  frame.addEventListener('pointerdown', press, { signal });
+  frame.addEventListener('pointermove', move, { signal });
   for (const type of ['pointerup', 'pointercancel'] as const) {
     frame.addEventListener(type, (event) => pointers.delete(event.pointerId), { signal });
   }
 }
 
-function distance(
-  a: { readonly x: number; readonly y: number },
-  b: { readonly x: number; readonly y: number },
-): number {
+function distance(a: Point, b: Point): number {
   return Math.hypot(a.x - b.x, a.y - b.y);
 }

@@ -10,7 +10,7 @@ import { columnsOf } from './columns.ts';
 import { EventRow, LineHead, rowHeight } from './event-row.tsx';
 import { withLabels } from './named-peers.ts';
 import { cursor, filter, follow, haltedAt, lookAt, useTimeline } from './selection.ts';
-import { detailOf, openFilter, type Row, SequenceRows } from './sequence-model.ts';
+import { openFilter, type Row, SequenceRows } from './sequence-model.ts';
 import { SequenceTools, Subjects } from './sequence-tools.tsx';
 
 /** A screen full of rows is costly to paint, and nobody reads rows that change faster. */
@@ -127,8 +127,10 @@ export function SequenceView() {
 const nothingYet =
   'Only routine was recorded so far. Publish a change, and see it pass from the request to the peers.';
 
-function detailText(row: Row): string {
-  return `${clockText(row.at)}  ${withLabels(JSON.stringify(detailOf(row), null, 1))}`;
+/** What a row stands for, as JSON for the reader. */
+function detailText({ at, entry: { record } }: Row): string {
+  const detail = record.kind === 'event' ? record.event : record;
+  return `${clockText(at)}  ${withLabels(JSON.stringify(detail, null, 1))}`;
 }
 
 function useSize(box: { readonly current: HTMLElement | null }): {

@@ -1,4 +1,5 @@
 /** The node's events in plain words, newest first. */
+
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { EventRecord } from '../../contract.ts';
@@ -7,6 +8,7 @@ import { eventWords } from '../data/plain-words.ts';
 import { isFinding, isFound } from '../grove/find.tsx';
 import { actorName } from '../grove/history-words.ts';
 import { Section } from '../parts/section.tsx';
+import { Tick } from '../parts/tick.tsx';
 import { clockText, dateText } from '../parts/time.tsx';
 
 const shownMax = 60;
@@ -32,16 +34,11 @@ export function Activity() {
       title="Events"
       id="activity"
       actions={
-        <label class="tick">
-          <input
-            type="checkbox"
-            checked={withRoutine.value}
-            onChange={(event) => {
-              withRoutine.value = event.currentTarget.checked;
-            }}
-          />
-          <span>Links and routine too</span>
-        </label>
+        <Tick
+          text="Links and routine too"
+          value={withRoutine.value}
+          change={(is) => (withRoutine.value = is)}
+        />
       }
     >
       {list.length === 0 ? (
