@@ -1,13 +1,15 @@
 /** The strip at the foot of every view of the leader: how the newest version lands, what holds it up, and Undo. */
+
 import { signal } from '@preact/signals';
 import type { NextSteps } from '../../../protocol/index.ts';
 import type { GroveStanding, SharedTrouble } from '../../contract.ts';
 import { can, standingQuery } from '../data/node.ts';
 import { leaderVerdict } from '../data/verdict.ts';
-import { openDialog, revertTarget, revertTitle, type UndoTarget } from '../grove/dialog-state.ts';
+import { revertTarget, revertTitle, type UndoTarget } from '../grove/dialog-state.ts';
 import { CategoryBar, Counts } from '../parts/counts.tsx';
 import { useHeight } from '../parts/height.ts';
 import { Icon } from '../parts/icon.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { now } from '../parts/time.tsx';
 import { addressOf, route } from './route.ts';
 
@@ -126,9 +128,9 @@ function Trouble({ trouble, others }: { readonly trouble: SharedTrouble; readonl
 export function Undo({ target, text = 'Undo' }: { readonly target: UndoTarget; readonly text?: string }) {
   if (!can('/grove/undo')) return null;
   return (
-    <button type="button" onClick={() => (openDialog.value = { kind: 'undo', target })}>
+    <Opens dialog={{ kind: 'undo', target }}>
       <Icon name="undo" /> {text}
-    </button>
+    </Opens>
   );
 }
 
@@ -139,8 +141,8 @@ export function Revert({ steps }: { readonly steps: NextSteps }) {
   if (action === undefined || !can('/grove/revert')) return null;
   const target = revertTarget(action.args);
   return (
-    <button type="button" onClick={() => (openDialog.value = { kind: 'revert', ...target })}>
+    <Opens dialog={{ kind: 'revert', ...target }}>
       <Icon name="undo" /> {revertTitle(target)}
-    </button>
+    </Opens>
   );
 }

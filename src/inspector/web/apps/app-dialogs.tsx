@@ -1,14 +1,15 @@
 /** Local apps: creating, setting a value by hand, removing. */
+
 import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { App } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
-import { closeDialog, showDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
 import type { AppParamShown } from './app-fields.ts';
 import { CreateAppFromDialog } from './definition-dialogs.tsx';
@@ -27,22 +28,18 @@ export function CreateAppDialog() {
           ...(command.trim() === '' ? {} : { on_change: { command: linesOf(command) } }),
         })}
         submit="Create"
-        cancel={() => {
-          draft.forget();
-          closeDialog();
-        }}
+        cancel={() => draft.close()}
         done={({ warnings = [] }) => {
-          draft.forget();
           const notes = warnings.map((text) => ({ text, isWarning: true }));
           notify(`The app ${app} is created on this node.`, 'done', notes);
-          closeDialog();
+          draft.close();
         }}
       >
         <p>
           For kinds, defaults, secrets, templates and services{' '}
-          <button type="button" class="link" onClick={() => showDialog(<CreateAppFromDialog />)}>
+          <Opens class="link" dialog={<CreateAppFromDialog />}>
             describe it in a file
-          </button>
+          </Opens>
           .
         </p>
         <DraftNote draft={draft} />

@@ -7,11 +7,11 @@ import { notify } from '../app/notices.tsx';
 import { type App, appsQuery, can, refusesValue, type ShownApp } from '../data/node.ts';
 import { refresh } from '../data/query.ts';
 import { request } from '../data/request.ts';
-import { showDialog } from '../grove/dialog-state.ts';
 import { isFound } from '../grove/find.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { LongText } from '../parts/long-text.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { Section } from '../parts/section.tsx';
 import { sentence } from '../parts/sentence.tsx';
@@ -30,9 +30,9 @@ export function AppList() {
       count={list?.length}
       actions={
         can('/apps/create') && (
-          <button type="button" onClick={() => showDialog(<CreateAppDialog />)}>
+          <Opens dialog={<CreateAppDialog />}>
             <Icon name="plus" /> Create an app…
-          </button>
+          </Opens>
         )
       }
     >
@@ -111,25 +111,23 @@ function AppActions({ app, details }: { readonly app: App; readonly details: Sho
       {app.state === 'not-installed' && (
         <Act app={name} method="/apps/install/invoke" text="Install" done="is being installed" />
       )}
-      {details !== null && can('/apps/apply') && (
-        <button
-          type="button"
+      {details !== null && (
+        <Opens
+          needs="/apps/apply"
           aria-label={`Change the app ${name}`}
-          onClick={() => showDialog(<ChangeAppDialog app={details} />)}
+          dialog={<ChangeAppDialog app={details} />}
         >
           Change…
-        </button>
+        </Opens>
       )}
-      {can('/apps/remove') && (
-        <button
-          type="button"
-          class="quiet-danger"
-          aria-label={`Remove ${name}`}
-          onClick={() => showDialog(<RemoveAppDialog app={app} />)}
-        >
-          Remove…
-        </button>
-      )}
+      <Opens
+        needs="/apps/remove"
+        class="quiet-danger"
+        aria-label={`Remove ${name}`}
+        dialog={<RemoveAppDialog app={app} />}
+      >
+        Remove…
+      </Opens>
     </span>
   );
 }
@@ -215,15 +213,13 @@ function AppParam({ app, param }: { readonly app: string; readonly param: AppPar
               Unset
             </button>
           )}
-          {can('/apps/params/set') && (
-            <button
-              type="button"
-              aria-label={`Set ${name} of ${app}`}
-              onClick={() => showDialog(<SetAppParamDialog app={app} param={param} />)}
-            >
-              Set…
-            </button>
-          )}
+          <Opens
+            needs="/apps/params/set"
+            aria-label={`Set ${name} of ${app}`}
+            dialog={<SetAppParamDialog app={app} param={param} />}
+          >
+            Set…
+          </Opens>
         </span>
       ) : (
         <span class="faint">

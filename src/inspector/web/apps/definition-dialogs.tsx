@@ -6,7 +6,6 @@ import type { Json, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { ShownApp } from '../data/node.ts';
-import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DifferenceLines } from '../parts/difference.tsx';
@@ -40,15 +39,11 @@ export function CreateAppFromDialog() {
         method="/apps/create-from"
         params={() => ({ text })}
         submit="Create"
-        cancel={() => {
-          draft.forget();
-          closeDialog();
-        }}
+        cancel={() => draft.close()}
         done={({ app, warnings = [] }) => {
-          draft.forget();
           const notes = warnings.map((text) => ({ text, isWarning: true }));
           notify(`The app ${app} is created on this node.`, 'done', notes);
-          closeDialog();
+          draft.close();
         }}
       >
         <DraftNote draft={draft} />
@@ -79,15 +74,12 @@ export function ChangeAppDialog({ app }: { readonly app: ShownApp }) {
         method="/apps/apply"
         params={() => ({ text, dry_run: !isReady })}
         submit={isReady ? 'Apply' : 'Preview'}
-        cancel={() => {
-          draft.forget();
-          closeDialog();
-        }}
+        cancel={() => draft.close()}
         done={(answer) => {
           if ('files' in answer) return setPreviewed({ of: text, preview: answer });
-          draft.forget();
+
           notify(`The app ${name} is changed on this node.`);
-          closeDialog();
+          draft.close();
         }}
       >
         <DraftNote draft={draft} />

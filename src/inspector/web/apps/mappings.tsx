@@ -1,8 +1,9 @@
 /** The app params of this node that follow a param, with their state. */
+
 import { can, type Mapping, mappingsQuery, status } from '../data/node.ts';
-import { showDialog } from '../grove/dialog-state.ts';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { Section } from '../parts/section.tsx';
 import { MapDialog, UnmapDialog } from './mapping-dialogs.tsx';
 
@@ -24,9 +25,9 @@ export function Mappings() {
       count={mappingsQuery.value.value?.length}
       actions={
         can('/grove/map') && (
-          <button type="button" onClick={() => showDialog(<MapDialog />)}>
+          <Opens dialog={<MapDialog />}>
             <Icon name="plus" /> Follow…
-          </button>
+          </Opens>
         )
       }
     >
@@ -82,16 +83,14 @@ function MappingRow({ mapping }: { readonly mapping: Mapping }) {
         {last_error ?? <span class="faint">none</span>}
       </td>
       <td class="actions-cell">
-        {can('/grove/unmap') && (
-          <button
-            type="button"
-            class="quiet-danger"
-            aria-label={`${app}: stop following ${grove_param}`}
-            onClick={() => showDialog(<UnmapDialog mapping={mapping} />)}
-          >
-            Stop…
-          </button>
-        )}
+        <Opens
+          needs="/grove/unmap"
+          class="quiet-danger"
+          aria-label={`${app}: stop following ${grove_param}`}
+          dialog={<UnmapDialog mapping={mapping} />}
+        >
+          Stop…
+        </Opens>
       </td>
     </tr>
   );

@@ -4,7 +4,7 @@
  */
 import { type Signal, signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import { decidedOn, shownVersion } from '../grove/dialog-state.ts';
+import { closeDialog, decidedOn, shownVersion } from '../grove/dialog-state.ts';
 
 const drafts = new Map<string, { readonly typed: unknown; readonly decidedOn: Signal<number> }>();
 const draftsMax = 32;
@@ -16,6 +16,8 @@ export interface Draft<Typed> {
   readonly change: (typed: Typed) => void;
   /** Deletes the draft after it was sent or discarded, so that the next dialog starts with the initial values. */
   readonly forget: () => void;
+  /** Closes the dialog and forgets the draft. While a request `isWaiting`, the draft stays for another attempt. */
+  readonly close: (isWaiting?: boolean) => void;
   /** It comes from an earlier dialog. */
   readonly isFromBefore: boolean;
   readonly beginAnew: () => void;
@@ -36,6 +38,10 @@ export function useDraft<Typed>(key: string, initial: Typed, kept = (typed: Type
       setTyped(next);
     },
     forget: () => drafts.delete(key),
+    close: (isWaiting) => {
+      if (!isWaiting) drafts.delete(key);
+      closeDialog();
+    },
     isFromBefore,
     beginAnew: () => {
       drafts.delete(key);

@@ -1,4 +1,5 @@
 /** The table of apps, and its rows for one app on one member: its state, what it runs, and why it fails. */
+import { Opens } from '../parts/opens.tsx';
 import { capitalised } from '../parts/sentence.tsx';
 import '../styles/fleet.css';
 import type { ComponentChildren } from 'preact';
@@ -11,7 +12,6 @@ import {
   runsWords,
 } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
-import { openDialog } from '../grove/dialog-state.ts';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { momentText } from '../parts/time.tsx';
 import { ReleaseTitle } from './releases.tsx';
@@ -149,13 +149,12 @@ interface RetryButtonProps {
 export function RetryButton({ status, app, member }: RetryButtonProps) {
   if (!leads(status, '/grove/retry')) return null;
   return (
-    <button
-      type="button"
+    <Opens
       aria-label={`Retry ${app ?? 'all apps'} on ${member?.label ?? 'all members'}`}
-      onClick={() => (openDialog.value = { kind: 'retry', app, member })}
+      dialog={{ kind: 'retry', app, member }}
     >
       {app === undefined ? 'Retry all…' : 'Retry…'}
-    </button>
+    </Opens>
   );
 }
 
@@ -169,12 +168,8 @@ function SiteButton({
   if (!leads(status, `/grove/${kind}`)) return null;
   const verb = kind === 'restart' ? 'Restart' : 'Diagnose';
   return (
-    <button
-      type="button"
-      aria-label={`${verb} ${app} on ${member.label}`}
-      onClick={() => (openDialog.value = { kind, app, member })}
-    >
+    <Opens aria-label={`${verb} ${app} on ${member.label}`} dialog={{ kind, app, member }}>
       {verb}…
-    </button>
+    </Opens>
   );
 }

@@ -1,4 +1,5 @@
 /** The apps of all members: a row for each app, worst first, which unfolds to its members. */
+
 import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 import { fleetStates, isRetriable, runsWords } from '../../../text/index.ts';
@@ -6,10 +7,10 @@ import type { MemberName, ResultOf } from '../../contract.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { nameOf } from '../data/node.ts';
 import { query } from '../data/query.ts';
-import { openDialog } from '../grove/dialog-state.ts';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { Pages } from '../parts/pages.tsx';
 import { InGrove, View } from '../parts/view.tsx';
 import { AppLine, AppsTable, RetryButton, StateChip } from './app-line.tsx';
@@ -127,13 +128,9 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Stat
           <td class="app-buttons">
             {hasRetriable(app) && <RetryButton status={status} app={name} />}
             {canRollBack && leads(status, '/grove/rollback') && (
-              <button
-                type="button"
-                aria-label={`Roll back ${name}`}
-                onClick={() => (openDialog.value = { kind: 'rollback', app: name })}
-              >
+              <Opens aria-label={`Roll back ${name}`} dialog={{ kind: 'rollback', app: name }}>
                 Roll back…
-              </button>
+              </Opens>
             )}
           </td>
         </tr>

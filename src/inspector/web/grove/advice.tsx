@@ -8,8 +8,9 @@ import type { Action } from '../../../protocol/index.ts';
 import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
 import { can, isHandedOver, standing } from '../data/node.ts';
+import { Opens } from '../parts/opens.tsx';
 import { sentence, WithCommands } from '../parts/sentence.tsx';
-import { type OpenDialog, openDialog, revertTarget, revertTitle } from './dialog-state.ts';
+import { type OpenDialog, revertTarget, revertTitle } from './dialog-state.ts';
 
 type Control =
   | { readonly text: string; readonly href: string }
@@ -206,8 +207,8 @@ export function Advice({ text, actions = [], member }: AdviceProps) {
 function Act({ control }: { readonly control: Control }) {
   if ('href' in control) return <a href={control.href}>{control.text}</a>;
   return (
-    <button type="button" class="inline" onClick={() => (openDialog.value = control.dialog)}>
+    <Opens class="inline" dialog={control.dialog}>
       {control.text}
-    </button>
+    </Opens>
   );
 }

@@ -63,10 +63,6 @@ export function shownVersion(): number {
   return shown?.is_member === true ? shown.current_seq : 0;
 }
 
-export function showDialog(dialog: JSX.Element): void {
-  openDialog.value = { kind: 'given', dialog };
-}
-
 // A link in a dialog leads to a view, which the dialog would cover.
 addEventListener('hashchange', closeDialog);
 

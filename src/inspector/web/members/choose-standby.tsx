@@ -1,12 +1,13 @@
 /** Finds the member that is to be a standby. Members that are up to date are offered, because one that is off could not take over. */
+
 import { useState } from 'preact/hooks';
 import { findCharactersMax } from '../../contract.ts';
 import { isStandby, membersPageQuery, status } from '../data/node.ts';
-import { openDialog } from '../grove/dialog-state.ts';
 import { useDebounced } from '../parts/debounce.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
+import { Opens } from '../parts/opens.tsx';
 
 const offeredMax = 12;
 
@@ -30,13 +31,9 @@ export function ChooseStandbyDialog() {
             <div class="card-actions">
               {offered.length === 0 && <p class="empty">No other member that is up to date matches.</p>}
               {offered.map((member) => (
-                <button
-                  key={member.fingerprint}
-                  type="button"
-                  onClick={() => (openDialog.value = { kind: 'standby', member })}
-                >
+                <Opens key={member.fingerprint} dialog={{ kind: 'standby', member }}>
                   <bdi>{member.label}</bdi>
-                </button>
+                </Opens>
               ))}
             </div>
           );

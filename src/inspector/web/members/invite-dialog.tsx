@@ -7,7 +7,6 @@ import { useDraft } from '../data/drafts.ts';
 import type { Member } from '../data/node.ts';
 import { request } from '../data/request.ts';
 import { useBasis } from '../grove/basis.ts';
-import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm, Refusal } from '../parts/action-form.tsx';
 import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -34,10 +33,7 @@ export function InviteDialog() {
         params={() => ({ fingerprint: fingerprint.trim(), label: label.trim(), ...replacement.params })}
         {...about}
         submit="Invite"
-        cancel={(isWaiting) => {
-          if (!isWaiting) draft.forget();
-          closeDialog();
-        }}
+        cancel={draft.close}
         done={(answer) => {
           notify(`${label} is invited, as of version ${answer.seq}.`);
           draft.forget();

@@ -1,16 +1,17 @@
 /** One member in the list: how it stands, and, unfolded, why, its apps, its addresses and its actions. */
+
 import { useState } from 'preact/hooks';
 import type { MemberRow } from '../../contract.ts';
 import { route } from '../app/route.ts';
-import { can, isStandby } from '../data/node.ts';
+import { isStandby } from '../data/node.ts';
 import { categoryTones } from '../data/verdict.ts';
 import { MemberApps } from '../fleet/member-apps.tsx';
 import { Advice } from '../grove/advice.tsx';
-import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { ShortHex } from '../parts/copy.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Icon } from '../parts/icon.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { capitalised } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 import { type Chosen, withChoice } from './selection.tsx';
@@ -143,61 +144,49 @@ function Details({ member, status }: MemberProps) {
 function Actions({ member, status }: MemberProps) {
   const { label, fingerprint } = member;
   const isOther = fingerprint !== status.own_fp;
-  const address = isOther && can('/grove/peers/add') && (
-    <Act
+  const address = isOther && (
+    <Opens
+      needs="/grove/peers/add"
       dialog={{ kind: 'add-address', member }}
-      name={`Add an address of ${label}`}
-      text="Add an address…"
-    />
+      aria-label={`Add an address of ${label}`}
+    >
+      Add an address…
+    </Opens>
   );
   if (!leads(status, '/grove/revoke')) return <>{address}</>;
   const isNext = isStandby(fingerprint);
   return (
     <>
-      <Act dialog={{ kind: 'groups', members: [member] }} name={`Groups of ${label}`} text="Groups…" />
-      <Act dialog={{ kind: 'rename', member }} name={`Rename ${label}`} text="Rename…" />
+      <Opens dialog={{ kind: 'groups', members: [member] }} aria-label={`Groups of ${label}`}>
+        Groups…
+      </Opens>
+      <Opens dialog={{ kind: 'rename', member }} aria-label={`Rename ${label}`}>
+        Rename…
+      </Opens>
       {address}
       {isOther && (
         <>
-          <Act
-            dialog={{ kind: 'invitation', member }}
-            name={`Show the invite of ${label}`}
-            text="Show the invite…"
-          />
-          <Act
+          <Opens dialog={{ kind: 'invitation', member }} aria-label={`Show the invite of ${label}`}>
+            Show the invite…
+          </Opens>
+          <Opens
             dialog={{ kind: 'standby', member }}
-            name={isNext ? `Remove the standby ${label}` : `Make it a standby: ${label}`}
-            text={isNext ? 'Remove the standby…' : 'Make it a standby…'}
-          />
-          <Act
+            aria-label={isNext ? `Remove the standby ${label}` : `Make it a standby: ${label}`}
+          >
+            {isNext ? 'Remove the standby…' : 'Make it a standby…'}
+          </Opens>
+          <Opens
             dialog={{ kind: 'hand-over', member }}
-            name={`Hand over to ${label}`}
-            text="Hand over…"
-            isDangerous
-          />
-          <Act dialog={{ kind: 'revoke', member }} name={`Revoke ${label}`} text="Revoke…" isDangerous />
+            aria-label={`Hand over to ${label}`}
+            class="quiet-danger"
+          >
+            Hand over…
+          </Opens>
+          <Opens dialog={{ kind: 'revoke', member }} aria-label={`Revoke ${label}`} class="quiet-danger">
+            Revoke…
+          </Opens>
         </>
       )}
     </>
-  );
-}
-
-interface ActProps {
-  readonly dialog: OpenDialog;
-  readonly name: string;
-  readonly text: string;
-  readonly isDangerous?: boolean;
-}
-
-function Act({ dialog, name, text, isDangerous = false }: ActProps) {
-  return (
-    <button
-      type="button"
-      class={isDangerous ? 'quiet-danger' : ''}
-      aria-label={name}
-      onClick={() => (openDialog.value = dialog)}
-    >
-      {text}
-    </button>
   );
 }

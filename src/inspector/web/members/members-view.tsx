@@ -1,11 +1,11 @@
 /** The members, a screenful at a time: the node searches, counts and sorts them, and the address keeps what is asked for. */
+import { Opens } from '../parts/opens.tsx';
 import '../styles/members.css';
 import { useState } from 'preact/hooks';
 import { type MembersPage, type MembersWanted, statusCategories } from '../../contract.ts';
 import { route, setOptions } from '../app/route.ts';
 import { membersPageQuery } from '../data/node.ts';
 import { categoryTones, countWords } from '../data/verdict.ts';
-import { openDialog } from '../grove/dialog-state.ts';
 import { Find, findText } from '../grove/find.tsx';
 import { LeaderOnly, leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
@@ -47,12 +47,10 @@ function Members({ status }: { readonly status: StatusInGrove }) {
       count={status.members_count.toLocaleString('en')}
       actions={
         <LeaderOnly status={status} method="/grove/invite" what="Members are invited and revoked">
-          <button type="button" onClick={() => (openDialog.value = { kind: 'invite' })}>
-            Invite…
-          </button>
-          <button type="button" class="primary" onClick={() => (openDialog.value = { kind: 'add-machines' })}>
+          <Opens dialog={{ kind: 'invite' }}>Invite…</Opens>
+          <Opens class="primary" dialog={{ kind: 'add-machines' }}>
             <Icon name="plus" /> Add machines…
-          </button>
+          </Opens>
         </LeaderOnly>
       }
     >

@@ -1,8 +1,9 @@
 /** The head of the list of members: chooses many at once, also beyond the rows on the screen, and changes their groups. */
+
 import { useEffect, useState } from 'preact/hooks';
 import type { MemberRow, MembersPage, MembersWanted } from '../../contract.ts';
 import { membersPageQuery } from '../data/node.ts';
-import { openDialog } from '../grove/dialog-state.ts';
+import { Opens } from '../parts/opens.tsx';
 
 /** By fingerprint. */
 export type Chosen = ReadonlyMap<string, MemberRow>;
@@ -33,9 +34,6 @@ export function Selection({ page, filter, chosen, choose }: SelectionProps) {
   }, [all, chosen, choose]);
   const rows = page.rows.filter(({ stand: category }) => category !== 'revoked');
   const areChosen = rows.length > 0 && rows.every(({ fingerprint }) => chosen.has(fingerprint));
-  const changeGroups = () => {
-    openDialog.value = { kind: 'groups', members: [...chosen.values()], done: () => choose(new Map()) };
-  };
   return (
     <div class="selection">
       <input
@@ -52,9 +50,9 @@ export function Selection({ page, filter, chosen, choose }: SelectionProps) {
       </span>
       {chosen.size > 0 && (
         <>
-          <button type="button" onClick={changeGroups}>
+          <Opens dialog={{ kind: 'groups', members: [...chosen.values()], done: () => choose(new Map()) }}>
             Change groups…
-          </button>
+          </Opens>
           {areChosen && chosen.size < page.matching && page.matching > page.rows.length && (
             <button type="button" class="link" onClick={() => setWantsAll(true)}>
               {wantsAll ? 'Selecting…' : `Select all ${page.matching.toLocaleString('en')}`}

@@ -1,10 +1,12 @@
 /** The tokens with which machines join, who came with each, and withdrawing one. */
+
 import type { TokenRow } from '../../contract.ts';
-import { can, timeZone } from '../data/node.ts';
+import { timeZone } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { categoryTones } from '../data/verdict.ts';
-import { openDialog } from '../grove/dialog-state.ts';
+import type { OpenDialog } from '../grove/dialog-state.ts';
 import { Loaded } from '../parts/loaded.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { Section } from '../parts/section.tsx';
 import { momentText } from '../parts/time.tsx';
 
@@ -59,15 +61,15 @@ function TokenList({ tokens }: { readonly tokens: readonly TokenRow[] }) {
                 </span>
               )}
             </span>
-            {state === 'valid' && can('/grove/token/withdraw') && (
-              <button
-                type="button"
+            {state === 'valid' && (
+              <Opens
+                needs="/grove/token/withdraw"
                 class="quiet-danger"
                 aria-label={`Withdraw the token ${id}`}
-                onClick={() => withdraw(token)}
+                dialog={withdrawal(token)}
               >
                 Withdraw…
-              </button>
+              </Opens>
             )}
           </li>
         );
@@ -76,8 +78,8 @@ function TokenList({ tokens }: { readonly tokens: readonly TokenRow[] }) {
   );
 }
 
-function withdraw({ id }: TokenRow): void {
-  openDialog.value = {
+function withdrawal({ id }: TokenRow): OpenDialog {
+  return {
     kind: 'confirm',
     title: 'Withdraw the token',
     method: '/grove/token/withdraw',

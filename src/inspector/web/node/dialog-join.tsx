@@ -2,7 +2,6 @@
 import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
-import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
@@ -34,19 +33,15 @@ export function JoinDialog({ instead = false }: { readonly instead?: boolean }) 
         })}
         submit={instead ? 'Leave the grove, and join' : 'Join'}
         dangerous={instead}
-        cancel={(isWaiting) => {
-          if (!isWaiting) draft.forget();
-          closeDialog();
-        }}
+        cancel={draft.close}
         done={({ seq, members_back: back = [] }) => {
-          draft.forget();
           const text = `This grove lists members that were revoked in the grove that this node left: ${back.map(({ label }) => label).join(', ')}. Unless that is meant, revoke them on the leader before you set a secret.`;
           notify(
             `Joined. This node has version ${seq}.`,
             'done',
             back.length > 0 ? [{ text, isWarning: true }] : [],
           );
-          closeDialog();
+          draft.close();
         }}
       >
         {instead && (

@@ -1,10 +1,9 @@
 /** Who leads the grove and who may when the leader is lost, with a button for each change of that. */
-import type { MethodName } from '../../contract.ts';
-import { can, isHandedOver, nameOf, type Succession, successionQuery } from '../data/node.ts';
-import { type OpenDialog, openDialog } from '../grove/dialog-state.ts';
+import { isHandedOver, nameOf, successionQuery, type Succession } from '../data/node.ts';
 import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
+import { Opens } from '../parts/opens.tsx';
 
 export function Leaders({ status }: { readonly status: StatusInGrove }) {
   return (
@@ -64,7 +63,9 @@ function Who({ status, succession: { standbys, recovery_key, can_still_lead = []
             To end that, take over on the leader with the recovery key:{' '}
             <code>seedling-ctl take-over --recovery-key FILE</code>{' '}
             {status.role === 'leader' && recovery_key !== null && (
-              <Open dialog={{ kind: 'take-over' }} method="/grove/take-over" text="Use the recovery key…" />
+              <Opens dialog={{ kind: 'take-over' }} needs="/grove/take-over">
+                Use the recovery key…
+              </Opens>
             )}
           </p>
         </Fact>
@@ -78,19 +79,25 @@ function Who({ status, succession: { standbys, recovery_key, can_still_lead = []
 
 function OfLeader({ status, succession }: LeadersProps) {
   if (isHandedOver())
-    return <Open dialog={{ kind: 'take-back' }} method="/grove/take-over" text="Take back the hand-over…" />;
+    return (
+      <Opens dialog={{ kind: 'take-back' }} needs="/grove/take-over">
+        Take back the hand-over…
+      </Opens>
+    );
   return (
     <>
       {status.members_count > 1 && (
-        <Open dialog={{ kind: 'choose-standby' }} method="/grove/standby/add" text="Choose a standby…" />
+        <Opens dialog={{ kind: 'choose-standby' }} needs="/grove/standby/add">
+          Choose a standby…
+        </Opens>
       )}
-      <Open dialog={{ kind: 'no-standby' }} method="/grove/standby/none" text="Have no standby…" />
+      <Opens dialog={{ kind: 'no-standby' }} needs="/grove/standby/none">
+        Have no standby…
+      </Opens>
       {succession.recovery_key === null && (
-        <Open
-          dialog={{ kind: 'recovery-key' }}
-          method="/grove/recovery-key/create"
-          text="Create a recovery key…"
-        />
+        <Opens dialog={{ kind: 'recovery-key' }} needs="/grove/recovery-key/create">
+          Create a recovery key…
+        </Opens>
       )}
     </>
   );
@@ -99,26 +106,15 @@ function OfLeader({ status, succession }: LeadersProps) {
 function OfMember() {
   return (
     <>
-      <Open dialog={{ kind: 'take-over' }} method="/grove/take-over" text="Take over…" />
-      <Open dialog={{ kind: 'join-instead' }} method="/grove/join" text="Join another grove instead…" />
-      <Open dialog={{ kind: 'found-again' }} method="/grove/found-again" text="Found the grove again…" />
+      <Opens dialog={{ kind: 'take-over' }} needs="/grove/take-over">
+        Take over…
+      </Opens>
+      <Opens dialog={{ kind: 'join-instead' }} needs="/grove/join">
+        Join another grove instead…
+      </Opens>
+      <Opens dialog={{ kind: 'found-again' }} needs="/grove/found-again">
+        Found the grove again…
+      </Opens>
     </>
-  );
-}
-
-function Open({
-  dialog,
-  method,
-  text,
-}: {
-  readonly dialog: OpenDialog;
-  readonly method: MethodName;
-  readonly text: string;
-}) {
-  if (!can(method)) return null;
-  return (
-    <button type="button" onClick={() => (openDialog.value = dialog)}>
-      {text}
-    </button>
   );
 }

@@ -1,11 +1,12 @@
 /** This node: what it is, who leads its grove now and next, its apps, and what happened on it. */
+
 import { spanText } from '../../../text/index.ts';
+import { Opens } from '../parts/opens.tsx';
 import '../styles/node.css';
 import { addressOf } from '../app/route.ts';
 import { AppsSection } from '../apps/apps-section.tsx';
 import { can, othersCount, ownName, type ServerStatus, serverQuery } from '../data/node.ts';
 import { stateWords } from '../data/plain-words.ts';
-import { openDialog } from '../grove/dialog-state.ts';
 import { Find } from '../grove/find.tsx';
 import { Problems } from '../overview/problems.tsx';
 import { ShortHex } from '../parts/copy.tsx';
@@ -84,15 +85,15 @@ function Facts({ server }: { readonly server: ServerStatus }) {
             <Icon name="save" /> Save a debug bundle
           </a>
         )}
-        {grove.state === 'outside' && can('/grove/join') && (
-          <button type="button" class="primary" onClick={() => (openDialog.value = { kind: 'join' })}>
+        {grove.state === 'outside' && (
+          <Opens needs="/grove/join" class="primary" dialog={{ kind: 'join' }}>
             Join with an invite…
-          </button>
+          </Opens>
         )}
-        {grove.is_member && can('/grove/leave') && (
-          <button type="button" class="quiet-danger" onClick={() => (openDialog.value = { kind: 'leave' })}>
+        {grove.is_member && (
+          <Opens needs="/grove/leave" class="quiet-danger" dialog={{ kind: 'leave' }}>
             Leave the grove…
-          </button>
+          </Opens>
         )}
       </div>
     </section>

@@ -1,8 +1,9 @@
 /** A node in no grove: it founds one, or joins one with an invite for its fingerprint. */
+
 import type { GroveStatus } from '../../contract.ts';
 import { can, server } from '../data/node.ts';
-import { openDialog } from '../grove/dialog-state.ts';
 import { CopyButton } from '../parts/copy.tsx';
+import { Opens } from '../parts/opens.tsx';
 
 export function Outside({ status }: { readonly status: GroveStatus }) {
   const isJoining = status.state === 'joining';
@@ -22,25 +23,16 @@ export function Outside({ status }: { readonly status: GroveStatus }) {
           <p>
             Give the fingerprint to the operator of the leader. The invite that comes back is pasted here.
           </p>
-          <button
-            type="button"
-            class="primary"
-            disabled={isJoining || !can('/grove/join')}
-            onClick={() => (openDialog.value = { kind: 'join' })}
-          >
+          <Opens class="primary" disabled={isJoining || !can('/grove/join')} dialog={{ kind: 'join' }}>
             Join with an invite…
-          </button>
+          </Opens>
         </div>
         <div>
           <h3>Found a grove</h3>
           <p>This node becomes the leader: it alone decides who is a member and what the params are.</p>
-          <button
-            type="button"
-            disabled={isJoining || !can('/grove/init')}
-            onClick={() => (openDialog.value = { kind: 'init' })}
-          >
+          <Opens disabled={isJoining || !can('/grove/init')} dialog={{ kind: 'init' }}>
             Found a new grove…
-          </button>
+          </Opens>
         </div>
       </div>
     </section>

@@ -1,12 +1,13 @@
 /** The first view: how the grove stands, what needs an operator, which releases run, and the newest versions. */
+
 import { untoldProblems } from '../../../text/index.ts';
 import type { GroveStanding } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { nameOf, serverQuery, standingQuery } from '../data/node.ts';
-import { openDialog } from '../grove/dialog-state.ts';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { Ago } from '../parts/time.tsx';
 import { Outside } from './outside.tsx';
 import { Advices, Problems } from './problems.tsx';
@@ -76,9 +77,9 @@ function Facts({ status }: { readonly status: StatusInGrove }) {
             Change a param
           </a>
           {leads(status, '/grove/token/create') && (
-            <button type="button" onClick={() => (openDialog.value = { kind: 'add-machines' })}>
+            <Opens dialog={{ kind: 'add-machines' }}>
               <Icon name="plus" /> Add machines…
-            </button>
+            </Opens>
           )}
         </div>
       ) : (

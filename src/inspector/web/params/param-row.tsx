@@ -1,14 +1,15 @@
 /** One param: its value on each level with the members that have it, and unfolded its history. */
+
 import { useState } from 'preact/hooks';
 import { listedValue } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf } from '../app/route.ts';
-import { showDialog } from '../grove/dialog-state.ts';
 import { isFound } from '../grove/find.tsx';
 import { isolated } from '../history/change-list.tsx';
 import { ParamHistory } from '../history/timeline.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { LongText } from '../parts/long-text.tsx';
+import { Opens } from '../parts/opens.tsx';
 import { SetDialog, UnsetDialog } from './set-dialog.tsx';
 import { isSecret } from './typed-value.ts';
 import { forLevel, levelKey, membersText, type Value, valuesNamed } from './values.ts';
@@ -123,21 +124,12 @@ function LevelRow({ value, isOnly, canChange }: LevelRowProps) {
       </span>
       {canChange && (
         <span class="level-actions">
-          <button
-            type="button"
-            aria-label={`Change ${what}`}
-            onClick={() => showDialog(<SetDialog name={name} level={value} />)}
-          >
+          <Opens aria-label={`Change ${what}`} dialog={<SetDialog name={name} level={value} />}>
             Change…
-          </button>
-          <button
-            type="button"
-            class="plain"
-            aria-label={`Unset ${what}`}
-            onClick={() => showDialog(<UnsetDialog value={value} />)}
-          >
+          </Opens>
+          <Opens class="plain" aria-label={`Unset ${what}`} dialog={<UnsetDialog value={value} />}>
             Unset…
-          </button>
+          </Opens>
         </span>
       )}
     </li>

@@ -1,4 +1,5 @@
 /** The view of the grove's params: which members have which value, and why. */
+import { Opens } from '../parts/opens.tsx';
 import '../styles/params.css';
 import { useEffect, useId, useState } from 'preact/hooks';
 import { groupedBy } from '../../../protocol/index.ts';
@@ -6,7 +7,6 @@ import { naturalOrder } from '../../../text/index.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { membersQuery } from '../data/node.ts';
 import { type Query, query } from '../data/query.ts';
-import { showDialog } from '../grove/dialog-state.ts';
 import { Find, findText, foundCount, isFound } from '../grove/find.tsx';
 import { LeaderOnly, leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
@@ -45,20 +45,15 @@ function Params({ known }: { readonly known: StatusInGrove }) {
             <Icon name="save" /> Export
           </button>
           <LeaderOnly status={known} method="/grove/params/set" what="Params are set">
-            <button type="button" onClick={() => showDialog(<ApplyFileDialog />)}>
+            <Opens dialog={<ApplyFileDialog />}>
               <Icon name="open" /> Apply a file…
-            </button>
-            <button type="button" disabled={!isLoaded} onClick={() => showDialog(<SeveralDialog />)}>
+            </Opens>
+            <Opens disabled={!isLoaded} dialog={<SeveralDialog />}>
               Change several…
-            </button>
-            <button
-              type="button"
-              class="primary"
-              disabled={!isLoaded}
-              onClick={() => showDialog(<SetDialog />)}
-            >
+            </Opens>
+            <Opens class="primary" disabled={!isLoaded} dialog={<SetDialog />}>
               <Icon name="plus" /> Set a param…
-            </button>
+            </Opens>
           </LeaderOnly>
         </>
       }

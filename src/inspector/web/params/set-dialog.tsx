@@ -80,14 +80,10 @@ export function SetDialog({
         }
         {...useBasis([{ name, ...typed.level }], draft.decidedOn)}
         submit={submitText(options)}
-        cancel={(isWaiting) => {
-          if (!isWaiting) draft.forget();
-          closeDialog();
-        }}
+        cancel={draft.close}
         done={(answer) => {
           announce(answer, afterwards(answer));
-          draft.forget();
-          closeDialog();
+          draft.close();
         }}
       >
         <DraftNote draft={draft} />

@@ -1,7 +1,6 @@
 /** The dialog for several changes in one version, which members receive together. */
 import { useDraft } from '../data/drafts.ts';
 import { useBasis } from '../grove/basis.ts';
-import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
@@ -43,14 +42,10 @@ export function SeveralDialog() {
         )}
         submit={submitText(options)}
         disabled={isIncomplete(options) || awaitsMembers(level)}
-        cancel={(isWaiting) => {
-          if (!isWaiting) draft.forget();
-          closeDialog();
-        }}
+        cancel={draft.close}
         done={(answer) => {
           announce(answer);
-          draft.forget();
-          closeDialog();
+          draft.close();
         }}
       >
         <p>All of them are published in one version, or none.</p>
