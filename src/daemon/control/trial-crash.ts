@@ -1,11 +1,12 @@
 /** Holds back the first values of a program that has crashed in a trial. */
-import { whenStoreFails } from '../../../actors/index.ts';
+
 import { setbacksMax, watchedWave } from '../../deploy/rules.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { DeploySystem } from '../../deploy/system.ts';
 import { trialName } from '../../deploy/trials/actors/trial-state.ts';
 import { trialsNote } from '../../deploy/trials/ports/trial-notes.ts';
 import type { StartHold } from '../library/start-wait.ts';
+import { noteOf } from '../stored-note.ts';
 
 export function holdAfterCrash(system: DeploySystem, store: DeployNodeStore): StartHold {
   return { actor: system.supervisor.system.get(trialName), lasts: () => reportsCrash(system, store) };
@@ -20,10 +21,7 @@ function reportsCrash({ membership, reporter, supervisor }: DeploySystem, store:
   const trial = membership?.trial;
   if (trial === undefined || (reporter.crashSeq ?? 0) < trial.id || reporter.ownTrial() === null)
     return false;
-  const setbacks = whenStoreFails(
-    () => watchedWave(store.note(trialsNote), trial)?.setbacks ?? [],
-    () => [],
-  );
+  const setbacks = watchedWave(noteOf(store, trialsNote), trial)?.setbacks ?? [];
   const ownBoot = supervisor.getSnapshot().context.input.boot;
   return setbacks.length >= setbacksMax || !setbacks.some(({ boot }) => boot === ownBoot);
 }

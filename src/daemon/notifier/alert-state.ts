@@ -29,6 +29,7 @@ import { declareNote } from '../../ports/index.ts';
 import { assert, listedApp } from '../../protocol/index.ts';
 import type { ControlSources } from '../control/control-sources.ts';
 import type { NodeLog } from '../log.ts';
+import { noteOf } from '../stored-note.ts';
 
 export const notifierNote = declareNote<NotifierNotes | null>('notifier', null);
 
@@ -144,7 +145,7 @@ export class AlertState {
   #keep(notes: NotifierNotes): void {
     const { store, log } = this.#parts;
     this.#notes = notes;
-    if (isDeepStrictEqual(storedNotes(store), notes)) return;
+    if (isDeepStrictEqual(noteOf(store, notifierNote), notes)) return;
     this.#isUnsaved = whenStoreFails(
       () => {
         store.keepNotes(notifierNote.of(notes));
@@ -156,14 +157,6 @@ export class AlertState {
       },
     );
   }
-}
-
-/** Null also when the database cannot be read, which is a problem of `status`. */
-export function storedNotes(store: AlertParts['store']): NotifierNotes | null {
-  return whenStoreFails(
-    () => store.note(notifierNote),
-    () => null,
-  );
 }
 
 /** Empty while the database cannot be read, which is a problem of `status`. */

@@ -7,7 +7,8 @@ import { graceSecondsDefault } from '../../deploy/rules.ts';
 import { hashOf } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
-import { type AlertParts, AlertState, notifierNote, storedNotes } from './alert-state.ts';
+import { noteOf } from '../stored-note.ts';
+import { AlertState, notifierNote, storedNotes, type AlertParts } from './alert-state.ts';
 import { type NewsLooked, notifierDelays, notifierMachine, type PostEnded } from './notifier-machine.ts';
 import { postMessage } from './post-message.ts';
 
@@ -70,7 +71,7 @@ export function notifierProblems(
 
 /** So that the same URL counts as new when the option returns, and its receiver hears nothing of the time between. */
 function forgetReceiver({ store, log }: AlertParts): void {
-  if (storedNotes(store) === null) return;
+  if (noteOf(store, notifierNote) === null) return;
   whenStoreFails(
     () => store.keepNotes(notifierNote.of(null)),
     (detail) => log.warn({ detail }, 'the notes of the notifier could not be removed'),

@@ -3,8 +3,13 @@
  * A report may have waited on its way, so an old date alone proves nothing.
  */
 
-import type { Problem } from '../../operator/index.ts';
-import { connectedPeers, currentPayload, futurePayload, knownReports } from '../../operator/index.ts';
+import {
+  connectedPeers,
+  currentPayload,
+  futurePayload,
+  knownReports,
+  type Problem,
+} from '../../operator/index.ts';
 import {
   futureToleranceMs,
   parseTimestamp,

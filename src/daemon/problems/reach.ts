@@ -1,8 +1,13 @@
 /** What a node knows of who can be dialled, for `status`, `doctor` and invites. */
 
 import { delay } from '../../../actors/index.ts';
-import type { Advice, PeerStatus, Problem } from '../../operator/index.ts';
-import { connectedPeers, knownAddresses } from '../../operator/index.ts';
+import {
+  type Advice,
+  connectedPeers,
+  knownAddresses,
+  type PeerStatus,
+  type Problem,
+} from '../../operator/index.ts';
 import type { NodeView } from '../../operator/node-view.ts';
 import {
   type BookRow,
