@@ -1,6 +1,7 @@
 /** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
 
 import { shownConcern, withoutHashes } from '../deploy/rules.ts';
+import { groupedBy } from '../protocol/index.ts';
 import { releaseName } from '../text/index.ts';
 import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answer-types.ts';
 import { labelList, labelsOf, type Output, safe, safeSentence, short } from './output.ts';
@@ -126,15 +127,12 @@ function isOfGroupList({ change }: ChangeAnswer): boolean {
 
 /** One line for all members that joined a group, and one for those that left it. */
 function groupLists(changes: readonly ChangeAnswer[]): readonly string[] {
-  const lists = new Map<string, string[]>();
-  for (const { change, group = '', label = '' } of changes.filter(isOfGroupList)) {
-    const start =
-      change === 'group-joined' ? `+ in the group ${safe(group)}` : `- in the group ${safe(group)}`;
-    const labels = lists.get(start) ?? [];
-    labels.push(label);
-    lists.set(start, labels);
-  }
-  return [...lists].map(([start, labels]) => `${start}: ${labelList(labels, labels.length)}`);
+  const startOf = ({ change, group = '' }: ChangeAnswer) =>
+    `${change === 'group-joined' ? '+' : '-'} in the group ${safe(group)}`;
+  return [...groupedBy(changes.filter(isOfGroupList), startOf)].map(([start, listed]) => {
+    const labels = listed.map(({ label = '' }) => label);
+    return `${start}: ${labelList(labels, labels.length)}`;
+  });
 }
 
 const trialSteps: { readonly [change: string]: string } = {

@@ -16,7 +16,6 @@ import type { Json } from '../../protocol/types.ts';
 import { fleetStateWord } from '../../text/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
 import { type AcceptOptions, acceptOption } from '../accept-options.ts';
-import type { SourceAnswer } from '../answer-types.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { takesValueAfter } from '../dashed-values.ts';
@@ -253,27 +252,21 @@ const healthWords: { readonly [health: string]: string } = {
 };
 
 async function showApp({ request, output }: CommandContext, name: string): Promise<void> {
-  const app = await askApp(request, name);
+  const app = await request('/apps/show', { app: name, fields: [...knownStateFields] });
   if (shownAsJson(output, app)) return;
   showFields(output, [
     ['app', app.app],
     ['state', app.last_error === null ? app.state : `${app.state}: ${app.last_error}`],
-    ...(app.signed === undefined
-      ? []
-      : ([
-          ['digest', app.signed.digest],
-          ['signer', app.signed.signer],
-        ] as const)),
-    ...(app.health === undefined
-      ? []
-      : [['health', healthWords[app.health] ?? fleetStateWord(app.health)] as const]),
+    ['digest', app.signed?.digest],
+    ['signer', app.signed?.signer],
+    ['health', app.health && (healthWords[app.health] ?? fleetStateWord(app.health))],
     ['generation', app.generation],
     ['created', app.created_at],
-    ...(typeof app.difference !== 'string' ? [] : [['differs', app.difference] as const]),
-    ...(app.since === undefined ? [] : [['state since', app.since] as const]),
-    ...(app.health_since === undefined ? [] : [['health since', app.health_since] as const]),
-    ...(app.window_opens_at === undefined ? [] : [['window opens', app.window_opens_at] as const]),
-    ...(app.fetch_progress === undefined ? [] : [['fetching', fetchText(app.fetch_progress)] as const]),
+    ['differs', app.difference],
+    ['state since', app.since],
+    ['health since', app.health_since],
+    ['window opens', app.window_opens_at],
+    ['fetching', app.fetch_progress && fetchText(app.fetch_progress)],
   ]);
   if (app.params.length > 0) {
     output.line();
@@ -311,18 +304,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
   }
 }
 
-function askApp(request: CommandContext['request'], app: string): Promise<AnswerOf<'/apps/show'>> {
-  return request('/apps/show', { app, fields: [...knownStateFields] });
-}
-
-interface ShownParam extends SourceAnswer {
-  readonly value: string | null;
-  readonly runs_with?: string | null;
-  readonly is_set: boolean;
-  readonly secret: boolean;
-  readonly required: boolean;
-  readonly grove_param: string | null;
-}
+type ShownParam = AnswerOf<'/apps/show'>['params'][number];
 
 function shownValue({ value, secret, is_set }: ShownParam): string {
   if (secret) return is_set ? '(secret)' : '-';

@@ -26,6 +26,7 @@ import { addResumeCommand } from './site.ts';
 import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
 export function addDeclaredAppCommands(apps: CtlCommand, run: Run): void {
+  const ofApp = (name: string, about: string) => apps.command(name).description(about).argument('<app>');
   apps
     .command('apply')
     .description('create an app from a file, or change it in place: values, secrets and mappings stay')
@@ -34,49 +35,26 @@ export function addDeclaredAppCommands(apps: CtlCommand, run: Run): void {
     .addOption(acceptOption())
     .examples('nginx.yaml', '/etc/seedling/apps --dry-run')
     .action(run(applyApps));
-  apps
-    .command('diff')
-    .description('how the files of an app differ from their expected content (drift); secrets are not shown')
-    .argument('<app>')
+  ofApp('diff', 'how the files of an app differ from their expected content (drift); secrets are not shown')
     .examples('web')
     .action(run(diffApp));
-  apps
-    .command('run')
-    .description('write the files of an app and run its on_change, signal or restart now')
-    .argument('<app>')
+  ofApp('run', 'write the files of an app and run its on_change, signal or restart now')
     .examples('web')
     .action(run((context: CommandContext, name: string) => ask(context, 'run', name)));
-  apps
-    .command('retry')
-    .description('retry a change that failed or was undone, at once')
-    .argument('<app>')
+  ofApp('retry', 'retry a change that failed or was undone, at once')
     .examples('web')
     .action(run((context: CommandContext, name: string) => ask(context, 'retry', name)));
-  apps
-    .command('cancel')
-    .description('stop the running change of an app, until a newer value comes or you run apps retry')
-    .argument('<app>')
+  ofApp('cancel', 'stop the running change of an app, until a newer value comes or you run apps retry')
     .examples('web')
     .action(run(cancelApp));
-  apps
-    .command('hold')
-    .description('pause an app: no changes and no repairs of its files until apps resume')
-    .argument('<app>')
+  ofApp('hold', 'pause an app: no changes and no repairs of its files until apps resume')
     .option('--last-good', 'first undo a change that is on probation or has failed')
     .option('--for <time>', 'end the hold after this time, such as 30m or 6h')
     .examples('web', 'web --last-good --for 6h')
     .action(run(holdApp));
   addResumeCommand(apps, run);
-  apps
-    .command('logs')
-    .description("the output of an app's commands, the newest last")
-    .argument('<app>')
-    .examples('web')
-    .action(run(logs));
-  apps
-    .command('overwritten')
-    .description('copies of files that were edited by hand before the node repaired them')
-    .argument('<app>')
+  ofApp('logs', "the output of an app's commands, the newest last").examples('web').action(run(logs));
+  ofApp('overwritten', 'copies of files that were edited by hand before the node repaired them')
     .argument('[copy]', 'print this copy')
     .examples('web')
     .action(run(overwritten));
@@ -87,6 +65,7 @@ interface Source {
   readonly path: string;
   readonly file: string;
   readonly text: string;
+  readonly doubts: readonly string[];
 }
 
 // i[impl ctl.app-apply]
@@ -101,13 +80,16 @@ async function applyApps(
   const isDirectory = path !== '-' && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   const paths = isDirectory ? definitionFiles(path) : [path];
   if (paths.length === 0) throw usageError(`${path} holds no file that ends in .yaml, .yml or .json`);
+  const { parseDefinitionFile, templateFileDoubts } = await import('../../deploy/apps/index.ts');
   const sources: Source[] = [];
   const mistakes: string[] = [];
   for (const file of paths) {
     try {
       const source = { path: inputName(file), file, text: await readDefinition(context, file) };
-      sources.push(source);
-      mistakes.push(...(await mistakesOf(source)));
+      const parsed = parseDefinitionFile(source.text);
+      // The node warns of the definition's text, and reads a template file only when it writes the target.
+      if (parsed.ok) sources.push({ ...source, doubts: templateFileDoubts(parsed.definition) });
+      else mistakes.push(describeProblems(parsed.problems, source.path));
     } catch (error) {
       if (!(error instanceof CtlError)) throw error;
       mistakes.push(error.message);
@@ -119,7 +101,7 @@ async function applyApps(
   for (const source of sources) {
     try {
       const answer = await applyDefinition(context, source, dryRun, accept);
-      const warnings = [...(answer.warnings ?? []), ...(await doubtsOfTemplates(source))];
+      const warnings = [...(answer.warnings ?? []), ...source.doubts];
       answers.push(withWarnings(answer, warnings));
       if (output.json) continue;
       if ('files' in answer) showPreview(output, answer);
@@ -137,19 +119,6 @@ async function applyApps(
   const [first] = refusals;
   if (first !== undefined)
     throw new CtlError(first.exitCode, first.code, refusals.map(({ message }) => message).join('\n'));
-}
-
-async function mistakesOf({ path, text }: Source): Promise<readonly string[]> {
-  const { parseDefinitionFile } = await import('../../deploy/apps/index.ts');
-  const parsed = parseDefinitionFile(text);
-  return parsed.ok ? [] : [describeProblems(parsed.problems, path)];
-}
-
-/** The node warns of the definition's text, and reads a template file only when it writes the target. */
-async function doubtsOfTemplates({ text }: Source): Promise<readonly string[]> {
-  const { parseDefinitionFile, templateFileDoubts } = await import('../../deploy/apps/index.ts');
-  const parsed = parseDefinitionFile(text);
-  return parsed.ok ? templateFileDoubts(parsed.definition) : [];
 }
 
 function showApplied(output: Output, answer: AppApplied): void {
@@ -174,14 +143,7 @@ function showPreview(output: Output, answer: AppPreviewed): void {
   showRuns(output, runs);
 }
 
-interface ShownFile {
-  readonly target: string;
-  readonly state: string;
-  readonly detail: string | null;
-  readonly diff: string | null;
-}
-
-function showFiles(output: Output, files: readonly ShownFile[]): void {
+function showFiles(output: Output, files: AppPreviewed['files']): void {
   for (const { target, state, detail, diff } of files) {
     if (state === 'same') continue;
     output.line(
@@ -278,14 +240,7 @@ async function fleetLogAdvice(
   return worst ? [`for the log of a member, run ${ctlStep('diagnose', app, '--on', worst).text}`] : [];
 }
 
-interface ShownOperation extends Pick<AnswerOf<'/apps/show'>['operations'][number], 'checks' | 'own_output'> {
-  readonly reason?: string;
-  readonly started_at: string;
-  readonly kind: string;
-  readonly state: string;
-  readonly detail: string | null;
-  readonly output?: string | null;
-}
+type ShownOperation = AnswerOf<'/apps/show'>['operations'][number];
 
 // i[impl app.checks-shown]
 /** How a run ended and what it printed, line by line, and then the same of each of its checks. */

@@ -1,8 +1,7 @@
 /** `keys …`: lists, adds, revokes and confirms the keys of operators. */
 
 import { Option } from 'commander';
-import type { Role } from '../../operator/index.ts';
-import { findNamed, roles } from '../../operator/index.ts';
+import { findNamed, type Role, roles } from '../../operator/index.ts';
 import { normalisePeerAddress } from '../../protocol/index.ts';
 import { plainLabel } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';

@@ -1,8 +1,8 @@
 /** What the data directory itself shows, with and without a running node: its disk, and who may read its files. */
-import { accessSync, constants, type Stats, statSync } from 'node:fs';
+import { constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { diskOf, isCode, isGroupVolume, isLink, pidFileName } from '../../files/index.ts';
-import { bad, type Finding, good } from './finding.ts';
+import { accessFailure, bad, type Finding, good } from './finding.ts';
 
 /** As "What a node needs" in docs/install.md says. */
 const freeBytesMin = 200 * 1_048_576;
@@ -34,7 +34,7 @@ function diskFindings(directory: string): readonly Finding[] {
   const { freeBytes, hasRoomForFiles, network, memory } = diskOf(directory);
   const free = `${Math.floor(freeBytes / 1_048_576).toLocaleString('en')} MiB are free on the disk of ${directory}`;
   const findings: Finding[] = [];
-  if (isReadOnly(directory)) {
+  if (accessFailure(directory, constants.W_OK) === 'EROFS') {
     const message = `the file system of ${directory} is read-only, so a node stores nothing there`;
     findings.push(
       bad('disk', message, 'look for disk errors in the log of the system, and mount it writable'),
@@ -45,29 +45,18 @@ function diskFindings(directory: string): readonly Finding[] {
   else findings.push(good('disk', free));
   if (network !== null) {
     const message = `${directory} is on a network file system (${network}), which can damage the database`;
-    findings.push({
-      ...bad('disk', message, 'stop the node, move the directory to a local disk, and start it there'),
-      node: 'stop',
-    });
+    findings.push(
+      bad('disk', message, 'stop the node, move the directory to a local disk, and start it there', 'stop'),
+    );
   }
   // i[impl ctl.doctor-memory]
   if (memory !== null) {
     const message = `${directory} is in memory (${memory}): at a reboot the node loses its key and its grove`;
-    findings.push({
-      ...bad('disk', message, 'stop the node, move the directory to a disk, and start it there'),
-      node: 'stop',
-    });
+    findings.push(
+      bad('disk', message, 'stop the node, move the directory to a disk, and start it there', 'stop'),
+    );
   }
   return findings;
-}
-
-function isReadOnly(directory: string): boolean {
-  try {
-    accessSync(directory, constants.W_OK);
-    return false;
-  } catch (error) {
-    return isCode(error, 'EROFS');
-  }
 }
 
 function rightsFindings(directory: string, stats: Stats): readonly Finding[] {

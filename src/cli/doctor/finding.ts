@@ -1,4 +1,6 @@
 /** One line of `seedling-ctl doctor`. */
+import { accessSync } from 'node:fs';
+import { errorCode } from '../../files/index.ts';
 import type { Action } from '../../protocol/index.ts';
 export interface Finding {
   /** What was looked at: one word, stable for programs. */
@@ -18,10 +20,20 @@ export function good(check: string, message: string): Finding {
   return { check, state: 'good', message, next: null };
 }
 
-export function advice(check: string, message: string, next: string | null = null): Finding {
-  return { check, state: 'advice', message, next };
+export function advice(check: string, message: string, next?: string, node?: Finding['node']): Finding {
+  return { ...bad(check, message, next, node), state: 'advice' };
 }
 
-export function bad(check: string, message: string, next: string | null = null): Finding {
-  return { check, state: 'bad', message, next };
+export function bad(check: string, message: string, next?: string, node?: Finding['node']): Finding {
+  return { check, state: 'bad', message, next: next ?? null, ...(node && { node }) };
+}
+
+/** The code of the error that keeps this user from the path; null if there is none. */
+export function accessFailure(path: string, mode: number): string | null {
+  try {
+    accessSync(path, mode);
+    return null;
+  } catch (error) {
+    return errorCode(error);
+  }
 }

@@ -1,8 +1,7 @@
 /** Whether the root helper answers now. The node itself learns that only when an app needs the helper. */
-import { accessSync, constants } from 'node:fs';
-import { isCode } from '../../files/index.ts';
+import { constants } from 'node:fs';
 import { problemOf } from '../../protocol/index.ts';
-import { bad, type Finding, good } from './finding.ts';
+import { accessFailure, bad, type Finding, good } from './finding.ts';
 import type { NodeAnswers } from './node-findings.ts';
 
 // i[impl helper.silent]
@@ -10,20 +9,12 @@ import type { NodeAnswers } from './node-findings.ts';
 export async function helperFindings({ status }: NodeAnswers): Promise<readonly Finding[]> {
   const { helper } = status;
   const { message, actions = [] } = problemOf('helper-silent', null);
-  if (helper?.socket === undefined || helper.is_silent || isDenied(helper.socket)) return [];
+  if (helper?.socket === undefined || helper.is_silent) return [];
+  if (accessFailure(helper.socket, constants.W_OK) === 'EACCES') return [];
   const { helperAnswers } = await import('../../deploy/helper/index.ts');
   return [
     (await helperAnswers(helper.socket))
       ? good('helper', 'the root helper answers')
       : { ...bad('helper', message), actions },
   ];
-}
-
-function isDenied(socket: string): boolean {
-  try {
-    accessSync(socket, constants.W_OK);
-    return false;
-  } catch (error) {
-    return isCode(error, 'EACCES');
-  }
 }

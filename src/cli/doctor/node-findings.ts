@@ -2,6 +2,7 @@
 
 import type { AnswerOf } from '../../daemon/methods/index.ts';
 import { packageVersion } from '../../operator/index.ts';
+import { fewOf } from '../../protocol/index.ts';
 import { spanText } from '../../text/index.ts';
 import type { RolloutAnswer } from '../answer-types.ts';
 import { count } from '../output.ts';
@@ -102,15 +103,12 @@ function peerFindings(peers: NodeAnswers['peers']): readonly Finding[] {
   if (peers.length === 0) return [];
   const linked = peers.filter(({ connected }) => connected);
   const away = peers.filter(({ connected }) => !connected);
-  const errors = away
-    .slice(0, namesMax)
-    .map((peer) => `${nameOf(peer)} (${peer.last_error ?? 'not met yet'})`);
-  const more = away.length > namesMax ? ` and ${away.length - namesMax} more` : '';
-  const rest = away.length === 0 ? '' : `; without a link: ${errors.join(', ')}${more}`;
+  const errors = away.map((peer) => `${nameOf(peer)} (${peer.last_error ?? 'not met yet'})`);
+
+  const rest = away.length === 0 ? '' : `; without a link: ${fewOf(errors, namesMax)}`;
   const text = `${linked.length} of ${count(peers.length, 'other member')} linked${rest}`;
   // Not every pair of members has a link. `status` already reports a node without any link.
-  const links = linked.length > 0 ? good('links', text) : advice('links', text);
-  return [links];
+  return [linked.length > 0 ? good('links', text) : advice('links', text)];
 }
 
 function nameOf({ label, fingerprint }: NodeAnswers['peers'][number]): string {
