@@ -1,82 +1,71 @@
 /** Scenarios with network partitions that heal. */
-import type { Action } from '../plan/index.ts';
+import type { Action, Instruction } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, followers, minute, publishes, second } from './steps.ts';
 
+interface Cut extends Pick<Scenario, 'name' | 'about'>, Partial<Pick<Scenario, 'nodes' | 'nodesMin'>> {
+  readonly cut: (random: SeededRandom, nodes: number) => Instruction;
+}
+
+const cuts: readonly Cut[] = [
+  {
+    name: 'partition-halves',
+    about: 'The grove falls into two halves for a while.',
+    nodes: 14,
+    cut: (random, nodes) => ({
+      do: 'partition',
+      parts: [random.sample(everybody(nodes), Math.floor(nodes / 2))],
+    }),
+  },
+  {
+    name: 'partition-star',
+    about: 'All nodes reach one of them only, and it reaches all.',
+    nodesMin: 3,
+    cut: (random, nodes) => {
+      const others = everybody(nodes).toSpliced(random.below(nodes), 1);
+      return { do: 'cut-one-way', from: others, to: others };
+    },
+  },
+  {
+    name: 'partition-island',
+    about: 'One node, the leader as often as not, is cut off from all others.',
+    cut: (random, nodes) => ({ do: 'partition', parts: [[random.chance(0.5) ? 0 : random.below(nodes)]] }),
+  },
+  {
+    name: 'partition-crumbs',
+    about: 'Nobody reaches anybody for a while.',
+    cut: (_random, nodes) => ({ do: 'partition', parts: everybody(nodes).map((node) => [node]) }),
+  },
+  {
+    name: 'partition-one-way',
+    about: 'What some nodes send does not reach the others; what the others send does arrive.',
+    cut: (random, nodes) => {
+      const from = random.sample(everybody(nodes), 1 + random.below(nodes - 1));
+      return { do: 'cut-one-way', from, to: everybody(nodes).filter((node) => !from.includes(node)) };
+    },
+  },
+];
+
+export const singleCuts: readonly Scenario[] = cuts.map(({ cut, nodes = 10, nodesMin = 2, ...named }) => ({
+  ...named,
+  nodes,
+  nodesMin,
+  write: (random, count) => ({ plan: during(cut(random, count), random) }),
+}));
+
 /** Publishes while the cut lasts, which the other side misses, and one after the network is whole again. */
-function during(cut: readonly Action[], lastsMs: number): Action[] {
+function during(cut: Instruction, random: SeededRandom): Action[] {
+  // Shorter than an idle link lives, or longer.
+  const lastsMs = random.pick([10 * second, 25 * second, 90 * second, 10 * minute]);
   return [
     ...publishes(0, 2, 2 * second, 'before'),
-    ...cut,
+    ...at(5 * second, cut),
     ...publishes(7 * second, 4, lastsMs / 5, 'meanwhile'),
     ...at(5 * second + lastsMs, { do: 'mend' }),
     ...publishes(6 * second + lastsMs, 2, 10 * second, 'after'),
   ];
 }
-
-/** Shorter than an idle link lives, or longer. */
-function someTime(random: SeededRandom): number {
-  return random.pick([10 * second, 25 * second, 90 * second, 10 * minute]);
-}
-
-export const partitionHalves: Scenario = {
-  name: 'partition-halves',
-  about: 'The grove falls into two halves for a while.',
-  nodes: 14,
-  nodesMin: 2,
-  write: (random, nodes) => {
-    const half = random.sample(everybody(nodes), Math.floor(nodes / 2));
-    return { plan: during(at(5 * second, { do: 'partition', parts: [half] }), someTime(random)) };
-  },
-};
-
-export const partitionStar: Scenario = {
-  name: 'partition-star',
-  about: 'All nodes reach one of them only, and it reaches all.',
-  nodes: 10,
-  nodesMin: 3,
-  write: (random, nodes) => {
-    const middle = random.below(nodes);
-    const others = everybody(nodes).filter((node) => node !== middle);
-    const cut = at(5 * second, { do: 'cut-one-way', from: others, to: others });
-    return { plan: during(cut, someTime(random)) };
-  },
-};
-
-export const partitionIsland: Scenario = {
-  name: 'partition-island',
-  about: 'One node, the leader as often as not, is cut off from all others.',
-  nodes: 10,
-  nodesMin: 2,
-  write: (random, nodes) => {
-    const island = random.chance(0.5) ? 0 : random.below(nodes);
-    return { plan: during(at(5 * second, { do: 'partition', parts: [[island]] }), someTime(random)) };
-  },
-};
-
-export const partitionCrumbs: Scenario = {
-  name: 'partition-crumbs',
-  about: 'Nobody reaches anybody for a while.',
-  nodes: 10,
-  nodesMin: 2,
-  write: (random, nodes) => {
-    const parts = everybody(nodes).map((node) => [node]);
-    return { plan: during(at(5 * second, { do: 'partition', parts }), someTime(random)) };
-  },
-};
-
-export const partitionOneWay: Scenario = {
-  name: 'partition-one-way',
-  about: 'What some nodes send does not reach the others; what the others send does arrive.',
-  nodes: 10,
-  nodesMin: 2,
-  write: (random, nodes) => {
-    const from = random.sample(everybody(nodes), 1 + random.below(nodes - 1));
-    const to = everybody(nodes).filter((node) => !from.includes(node));
-    return { plan: during(at(5 * second, { do: 'cut-one-way', from, to }), someTime(random)) };
-  },
-};
 
 export const partitionFlapping: Scenario = {
   name: 'partition-flapping',

@@ -1,7 +1,6 @@
 /** The times at which peers reached each version, as this node saw them. */
 import { signal } from '@preact/signals';
-import type { FeedFrame, Publish, ReachedMark } from '../../contract.ts';
-import { convergencePublishesMax } from '../../contract.ts';
+import { convergencePublishesMax, type FeedFrame, type Publish, type ReachedMark } from '../../contract.ts';
 import { subscribe } from './feed.ts';
 
 /** Oldest first. */

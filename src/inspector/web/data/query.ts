@@ -4,13 +4,16 @@
  */
 
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
-import type { MethodName, PageQuery, RequestOf, ResultOf } from '../../contract.ts';
 import {
   beatMs,
   type FeedFrame,
   type Json,
+  type MethodName,
   type OperatorAnswer,
   type OperatorRefusal,
+  type PageQuery,
+  type RequestOf,
+  type ResultOf,
 } from '../../contract.ts';
 import { applyPatch } from './apply-patch.ts';
 import { onFrame, reconnect, say } from './feed.ts';

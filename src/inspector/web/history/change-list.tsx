@@ -1,10 +1,9 @@
 /** The changes of one version, of a trial or of a preview. Each value stands in a box of its own, so that right-to-left text cannot reorder the line. */
-import type { ResultOf } from '../../contract.ts';
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
 import { withoutHashes } from '../../../deploy/rules.ts';
 import { comparedValue } from '../../../protocol/index.ts';
-import type { HistoryChange } from '../../contract.ts';
+import type { HistoryChange, ResultOf } from '../../contract.ts';
 import { ReleaseTitle } from '../fleet/releases.tsx';
 import { Difference } from '../parts/difference.tsx';
 import { LongText } from '../parts/long-text.tsx';
