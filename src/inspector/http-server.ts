@@ -37,7 +37,12 @@ export async function answer(parts: AnswerParts): Promise<Answering> {
   const access = createAccess({ token, fingerprint, tls, hosts, now: () => clock.now() });
   const handle = createRoutes({ ...parts, access, assets: createAssets(findPage()) });
   const server = await createHttpServer(certificate, handle);
-  const feeds = serveFeeds({ broadcaster: subject.broadcaster ?? null, remote: subject.remote, clock, access });
+  const feeds = serveFeeds({
+    broadcaster: subject.broadcaster ?? null,
+    remote: subject.remote,
+    clock,
+    access,
+  });
   server.on('upgrade', feeds.upgrade);
   return answering(server, () => feeds.close());
 }

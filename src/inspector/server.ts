@@ -56,7 +56,14 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const bundle = () => collectBundle(node, clock);
   let door: Door;
   try {
-    door = await serve(options, token, { identity, answer, methods: node.methods, bundle, broadcaster, metrics });
+    door = await serve(options, token, {
+      identity,
+      answer,
+      methods: node.methods,
+      bundle,
+      broadcaster,
+      metrics,
+    });
   } catch (error) {
     stopWatching();
     throw error;

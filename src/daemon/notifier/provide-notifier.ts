@@ -8,7 +8,7 @@ import { hashOf } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
 import { noteOf } from '../stored-note.ts';
-import { AlertState, notifierNote, storedNotes, type AlertParts } from './alert-state.ts';
+import { type AlertParts, AlertState, notifierNote } from './alert-state.ts';
 import { type NewsLooked, notifierDelays, notifierMachine, type PostEnded } from './notifier-machine.ts';
 import { postMessage } from './post-message.ts';
 

@@ -21,8 +21,7 @@ import {
 } from '../contract.ts';
 import { eventsPerFrameMax, waitingBytesMax } from '../limits.ts';
 import { PageQueries } from '../queries/page-queries.ts';
-import type { FeedBroadcaster, FeedReader } from './feed-broadcaster.ts';
-import { eventRecordOf } from './feed-hub.ts';
+import { eventRecordOf, type FeedBroadcaster, type FeedReader } from './feed-broadcaster.ts';
 
 /** A browser's WebSocket, or a stream of the operator interface. */
 export interface FeedSocket {

@@ -3,7 +3,13 @@ import * as z from 'zod';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { MemberStatus, Rollout } from '../../deploy/rollouts/methods/results.ts';
 import { foldForSearch, naturalOrder } from '../../text/index.ts';
-import { categoryWords, findCharactersMax, statusCategories, type MemberRow, type MembersPage } from '../contract.ts';
+import {
+  categoryWords,
+  findCharactersMax,
+  type MemberRow,
+  type MembersPage,
+  statusCategories,
+} from '../contract.ts';
 import { categoryOf, countCategories, countEach, rowOf } from './member-rows.ts';
 
 /** More than a grove has members. */

@@ -1,5 +1,5 @@
 /** Who leads the grove and who may when the leader is lost, with a button for each change of that. */
-import { isHandedOver, nameOf, successionQuery, type Succession } from '../data/node.ts';
+import { isHandedOver, nameOf, type Succession, successionQuery } from '../data/node.ts';
 import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
