@@ -8,6 +8,7 @@ import { enqueueActions } from 'xstate';
 import { reportsActor as reports } from '../../actors/gossip/reports-actor.ts';
 import { providedSupervisor } from '../../actors/provide.ts';
 import type { DeployStore } from '../../src/deploy/ports.ts';
+import { openDeployStore } from '../../src/deploy/store/index.ts';
 import type { Clock, Link, LinkTransport } from '../../src/ports/index.ts';
 import { reportsComeInTime } from '../../src/simulation/checks/reports-come-in-time.ts';
 import { type Plan, type PlayOptions, play } from '../../src/simulation/plan/index.ts';
@@ -16,7 +17,6 @@ import { relaysDie } from '../../src/simulation/scenarios/relays.ts';
 import { SeededRandom } from '../../src/simulation/world/seeded-random.ts';
 import type { Mistakes, SimulatedNode } from '../../src/simulation/world/simulated-node.ts';
 import type { World } from '../../src/simulation/world/world.ts';
-import { openStore } from '../../src/store/index.ts';
 import { linkWith, withLinks, withLinksActor } from './planted-links.ts';
 
 const publishes: Plan = [1, 2, 3].map((count) => ({ do: 'publish', value: `${count}`, at: count * 2_000 }));
@@ -74,7 +74,7 @@ describe('seq-never-falls reports', () => {
       world.later(155_000, () => {
         node.crash();
         node.store.close();
-        node.store = openStore({
+        node.store = openDeployStore({
           directory: ':memory:',
           payloadCells: world.shared.cells,
           ...(image === null ? {} : { image }),
@@ -182,7 +182,7 @@ describe('two contents of one number are found', () => {
       });
       world.later(155_000, () => {
         world.leader.crash();
-        world.leader.store = openStore({
+        world.leader.store = openDeployStore({
           directory: ':memory:',
           payloadCells: world.shared.cells,
           ...(image === null ? {} : { image }),
