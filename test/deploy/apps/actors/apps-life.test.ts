@@ -1,5 +1,6 @@
 /** Apps on whole nodes: failures, installation, removal and secrets. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { AnyActorRef } from 'xstate';
 import { operator, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appEventTypes, appOf, create, map, paramOf, paramValue, runsOf } from './app-fixture.ts';
 
@@ -208,7 +209,13 @@ describe('a secret param', () => {
     const ofApps = seen.filter((event) => event.includes('"app'));
     expect(ofApps.length).toBeGreaterThan(3);
     expect(ofApps.filter((event) => event.includes(secret))).toEqual([]);
-    expect(JSON.stringify(supervisor.getPersistedSnapshot())).not.toContain(`"${secret}"`);
+    const statesBelow = (actor: AnyActorRef): unknown[] => {
+      const { context, input, children = {} } = actor.getSnapshot();
+      return [context, input, ...Object.values<AnyActorRef>(children).flatMap(statesBelow)];
+    };
+    const states = JSON.stringify(statesBelow(supervisor));
+    expect(states).toContain('"web"');
+    expect(states).not.toContain(`"${secret}"`);
   });
 
   // i[verify app.key-lost]
