@@ -128,6 +128,7 @@ export function planChange(
   const pendingRun = request?.kind === 'run' ? 'run' : app.pendingRun;
   if (asked !== null && !asked.ok) return asked;
   const judged = waiting.map((value) => ({ value, misfit: waitingProblem(app.definition, value) }));
+  // g[impl mapping.unset]
   const wishes: WantedValue[] = [
     ...judged.flatMap(({ value, misfit }): WantedValue[] =>
       misfit === null
@@ -331,8 +332,6 @@ function waitingProblem(definition: AppDefinition, waiting: WaitingValue): strin
     ? `the param ${groveParam} was unset, and the app param is required and has no default`
     : null;
 }
-
-// g[impl mapping.unset]
 
 /** The app with new values, which its command has not received yet. */
 export function withValues(
