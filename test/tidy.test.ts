@@ -22,6 +22,7 @@ import {
   checkMigrations,
   checkPrograms,
   checkProvide,
+  checkPurposes,
   checkRegistryHosts,
 } from './tidy/repository.ts';
 import { forgetParsed, readTree, treeOf } from './tidy/tree.ts';
@@ -45,6 +46,7 @@ describe('the project', () => {
     ['has no files that import each other', checkCircles],
     ['gives programs their values without deploying', checkWatchers],
     ['takes time, randomness and the environment from ports', checkGlobals],
+    ['starts each source with a comment on its purpose', checkPurposes],
     ['provides each machine in one known file', checkProvide],
     ['uses no private field of XState, and makes the actors of every node in one function', checkXState],
     ['has no raw timer in its actors', checkRawTimers],
@@ -363,6 +365,13 @@ describe('the checks of the repository', () => {
     const text = 'export const a = machine.provide({ actors });\n';
     expect(checkProvide(treeOf({ 'src/daemon/a.ts': text, 'actors/provide.ts': text }))).toEqual([
       'src/daemon/a.ts:1 calls provide: only actors/provide.ts and files named provide-*.ts may',
+    ]);
+  });
+
+  it('find a source that does not start with a comment', () => {
+    const text = "import { b } from './b.ts';\n";
+    expect(checkPurposes(treeOf({ 'src/a.ts': text, 'src/c.ts': `/** A job. */\n${text}` }))).toEqual([
+      'src/a.ts:1 must start with a comment on its purpose',
     ]);
   });
 

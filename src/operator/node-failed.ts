@@ -1,3 +1,4 @@
+/** The problem of a node that has given up. */
 import { failureOf, type GroveSystem } from '../../actors/index.ts';
 import { problemOf } from '../protocol/index.ts';
 import type { Problem } from './served-node.ts';

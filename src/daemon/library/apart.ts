@@ -1,3 +1,4 @@
+/** Keeps the errors of the host program's callbacks and log away from the node. */
 import { throwUncaught } from '../../../actors/index.ts';
 import type { NodeLog } from '../log.ts';
 import { systemClock } from '../system-ports.ts';

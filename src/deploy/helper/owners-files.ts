@@ -1,3 +1,11 @@
+/**
+ * The files of root's apps in directories of other users, such as Debian's /etc/postgresql.
+ *
+ * The directory's owner can put a link in place of any name below it, at any moment, so no look beforehand makes it safe for root
+ * to work there. Each read, write and deletion is therefore done by a short process that has become that user for good. Wherever a
+ * link leads it, it can do only what the user could do anyway. The path decides and not the definition, because an undo or a dropped
+ * file has none. `seteuid` would not do: it changes all threads, on which the files of other apps are being written.
+ */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';

@@ -1,3 +1,7 @@
+/**
+ * The room that a payload takes. Members, their wrapped keys and params share it. A member whose public key is not known yet
+ * counts with its wrapped key, so that the key fits when the member is heard.
+ */
 import { type JsonSize, sizeOf, sizeOfPayload } from '../encoding/json-size.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues } from '../levels/assigned-apps.ts';
