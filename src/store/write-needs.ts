@@ -15,9 +15,8 @@ export type WriteNeed =
 
 type Method = (...given: never[]) => unknown;
 
-interface Declaration {
-  readonly needs: readonly WriteNeed[];
-}
+/** No interface: the declarations of other files could not name one that is not exported. */
+type Declaration = { readonly needs: readonly WriteNeed[] };
 
 /** A table whose methods all come from `write` or `reads`. */
 export type Declared<Table> = {

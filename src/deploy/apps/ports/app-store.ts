@@ -179,7 +179,8 @@ export interface AppRedefinition {
   readonly mapped: readonly { readonly appParam: string; readonly groveParam: string }[];
 }
 
-interface OperationEnd {
+/** No interface: the declarations of other files could not name one that is not exported. */
+type OperationEnd = {
   readonly id: number;
   readonly app: string;
   readonly state: 'succeeded' | 'failed';
@@ -194,7 +195,7 @@ interface OperationEnd {
   readonly step?: AppStepName;
   /** Takes the place of all that the ending would do to the app, and makes the write durable. */
   readonly safety?: PhaseChange;
-}
+};
 
 export interface AppStore {
   readonly assignments: AssignmentStore;
