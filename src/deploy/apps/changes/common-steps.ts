@@ -58,8 +58,10 @@ export function saveReplaced(
 
 /** If the commands last received unconfirmed values, the changes are calculated against those values. */
 export function newsOf(run: TaskRun, asked: Omit<HookNews, 'app'>, open: JournalEntry | null): HookNews {
-  const { operation, values, changes } = asked;
-  const news = run.noteSecrets({ ...asked, app: run.app });
+  // `asked` is the whole request, whose known secrets must not travel on.
+  const { operation, reason, groveSeq, values, changes, window, windowEnd } = asked;
+  const { app } = run;
+  const news = run.noteSecrets({ app, operation, reason, groveSeq, values, changes, window, windowEnd });
   const tried = open?.tried ?? null;
   if (tried === null || operation === 'install') return news;
   const since = Object.entries(values).flatMap(([name, new_value]) => {
