@@ -1,4 +1,5 @@
 /** What the leader may do with a trial, from the rules `trial.*`: which step it wants published, and what it tells operators. */
+import type { ChildHappened } from '../../../machines/child-events.ts';
 import type { MembershipTrial, Publish } from '../../../machines/events.ts';
 import type { ToTrial, TrialChanged, TrialInput } from '../../../src/deploy/trials/machine/trial-events.ts';
 import { demand, type Happening, to } from '../model.ts';
@@ -118,8 +119,7 @@ function judgeOutputs(memory: TrialMemory, news: readonly string[], { rows, afte
     else if (output.type === 'publish') {
       demand(requested === null, 'one step is requested at a time');
       requested = judgeRequest(memory, output as Publish);
-    } else
-      sent.push((output as unknown as { event: { type: string } }).event.type.replace('grove.trial-', ''));
+    } else sent.push(...(output as ChildHappened).events.map(({ type }) => type.replace('grove.trial-', '')));
   }
   const wanted = wantedStep(memory);
   demand(requested === wanted, `requests ${requested}, should request ${wanted}`);
