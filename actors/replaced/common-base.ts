@@ -37,13 +37,19 @@ interface Sides {
 export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const { replaced, current, rival } = sides;
   const later = [turnAfter(store, replaced) ?? current, current];
-  // A former leader that takes the grove back builds on a payload of the term that it ends.
+  // A former leader that takes the grove back builds on a payload of a term that it ends. Only that payload's terms tell what is shared.
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
     const base = named && payloadOf(store, named);
-    return named && base && termChainOf(base) === termChainOf(replaced) ? [{ named, base }] : [];
+    if (!named || !base) return [];
+    const isOfEndedTerm = (base.terms?.length ?? 1) > (payload.terms?.length ?? 1);
+    return isOfEndedTerm || termChainOf(base) === termChainOf(replaced) ? [{ named, base }] : [];
   });
-  const shared = resumed?.named ?? earliest(later.map((payload) => lastShared(replaced, payload)));
+  const shared = earliest(
+    resumed === undefined
+      ? later.map((payload) => lastShared(replaced, payload))
+      : [resumed.named, lastShared(replaced, resumed.base)],
+  );
   if (shared !== null && shared.seq < replaced.seq) return baseByTerms(store, replaced, shared, later);
   const isBuiltOn = resumed !== undefined && createdMs(replaced) <= createdMs(resumed.base) && rival === null;
   return isBuiltOn ? { isExact: true, payload: replaced } : baseByDates(store, sides);

@@ -381,6 +381,32 @@ describe('the version at which two sides parted', () => {
     expect([old.state, undoneOn(old)]).toEqual([{ member: 'leading' }, []]);
   });
 
+  it.each([
+    ['is found by a former leader that followed it', false, { params: ['lost'] }],
+    ['is unknown to a former leader that was off', true, { params: [], is_base_unknown: true }],
+  ])('of a takeover within the ended term %s', async (_title, wasOff, named) => {
+    const { old, standby, member, start } = await withStandby();
+    if (wasOff) await old.stop();
+    await standby.change({ kind: 'take-over' }, force);
+    await standby.set('shared', 'old', force);
+    grove.advance(60_000);
+    await standby.change({ kind: 'standby', add: true, fp: member.fingerprint }, force);
+    grove.advance(5_000);
+    await Promise.all([standby.stop(), old.stop()]);
+    await member.change({ kind: 'take-over' }, force);
+    await member.set('lost', 'yes', force);
+    await member.stop();
+    const between = start(2);
+    await between.change({ kind: 'no-standby' }, force);
+    await between.set('shared', 'new', force);
+    const leader = start(1);
+    grove.advance(60_000);
+    await leader.change({ kind: 'take-over' }, force);
+    start(3);
+    grove.advance(60_000);
+    expect(undoneOn(leader)).toMatchObject([named]);
+  });
+
   // g[verify undone.cannot-tell]
   it.each([
     ['a takeover', true, []],
