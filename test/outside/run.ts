@@ -53,6 +53,8 @@ async function form(): Promise<void> {
   await insist('the first spares', () => clients.writeSpares(founder, 20));
   await insist('the first write', () => clients.writeAll(founder));
   await insist('the first rollout', () => isFollowed(founder));
+  // A member that has just joined gets its key later. A recovery before that could not open the secret.
+  await insist('the key of the secret', () => grove.nodes.every(hasOpenedSecret));
   if (!kinds.some((kind) => kind.startsWith('restore'))) return;
   for (const node of grove.nodes) await insist('a backup', () => node.ctl('backup', node.backup));
 }
@@ -95,6 +97,12 @@ async function settle(): Promise<void> {
     return leaders.every((node, index) => answers[index] === (node === leader));
   });
   await wait(() => check(history).breaches.every(({ canHeal }) => !canHeal));
+}
+
+function hasOpenedSecret({ index }: RealNode): boolean {
+  return grove.entries.some(
+    (entry) => entry.node === index && entry.kind === 'watched' && entry.name === 'host' && entry.values[1],
+  );
 }
 
 function isFollowed(leader: RealNode): boolean {

@@ -422,6 +422,17 @@ describe('the checker', () => {
     },
   );
 
+  it('wants no removal named that the lost side has itself taken back', () => {
+    const { breaches: found } = judged((story) => {
+      story.ask(0, { method: 'revoke', removes: 'n2' });
+      story.publish(0, { members: members(0, 1) });
+      story.publish(0, { members: [...members(0, 1), { fp: fingerprint(2), label: 'n2-again' }] });
+      story.lead(1, 1);
+      story.end(1);
+    });
+    expect(found).toEqual([]);
+  });
+
   it('wants a lost ok named although nobody read its version', () => {
     const { breaches: found } = judged((story) => {
       story.ask(0, { mark: 'mark-9', seq: 2 });
