@@ -94,7 +94,8 @@ async function tryBadProgram({ office, kiosk }) {
   } finally {
     await kiosk.run(`ip route add default via ${kiosk.router?.network}.1`);
   }
-  await office.run(`${publish} --wait --all --timeout 3m`);
+  // No git shows that this return to the job's release is meant.
+  await office.run(`${publish} --wait --all --timeout 3m --accept stale-checkout`);
 }
 
 /** @param {Fleet} fleet */

@@ -201,6 +201,27 @@ it("a params job stops at a colleague's release that its checkout lacks, and goe
   expect((await ask('apply', at('settings.json'))).changes).toHaveLength(1);
 });
 
+// i[verify deploy.stale]
+it("without git's answer, a job goes back behind its own release, and stops at a person's", async () => {
+  const env = { XDG_STATE_HOME: at('../job') };
+  const jobKey = (await ctl(['fingerprint', '--own'], { env })).stdout.trim();
+  await ask('keys', 'authorise', jobKey, 'job', '--role', 'publish');
+  const set = { 'app-shop': { kind: 'app', file: 'shop.yaml' } };
+  write('settings.json', JSON.stringify({ groups: { sites: { members: ['site'], set } } }));
+  const job = () => ctl(['--host', node.address, '--accept-new', 'apply', at('settings.json')], { env });
+  await deploy();
+  shell('mkdir ../first; cp -r . ../first; echo two >conf');
+  await ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'));
+  expect((await job()).exitCode).toBe(0);
+  shell('cp -r ../first/. .');
+  expect(await job()).toMatchObject({ exitCode: 0 });
+
+  write('conf', 'three');
+  await deploy();
+  shell('cp -r ../first/. .');
+  expect((await job()).stderr).toMatch(/which this checkout lacks.*--accept stale-checkout/s);
+});
+
 // i[verify sources.doubts]
 it('stops at a new directory of ./ that git does not track, also at the first deploy and without a list', async () => {
   const project = (exclude = '') =>
