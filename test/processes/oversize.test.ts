@@ -87,11 +87,11 @@ describe('settings of 200 KiB', () => {
   });
 });
 
-/** The next line that is neither a list of addresses nor an announcement of the known version. */
+/** The next line that is no list of addresses, no report and no announcement of the known version. */
 async function nextNews({ lines }: HostilePeer, knownSeq: number): Promise<Line> {
   for (;;) {
     const line = await lines.next();
-    if (line.type !== 'peers' && line.our_seq !== knownSeq) return line;
+    if (line.type !== 'peers' && line.type !== 'reports' && line.our_seq !== knownSeq) return line;
   }
 }
 
