@@ -1,7 +1,8 @@
 /** What history keeps beyond its newest 200 versions. */
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { formatTimestamp, payloadBytesMax } from '../../src/protocol/index.ts';
 import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
+import { plainCells } from '../../src/store/encoding.ts';
 import { type NodeStore, openStore } from '../../src/store/index.ts';
 import { fingerprint, payloadCommit, text } from './payload-fixture.ts';
 
@@ -59,12 +60,19 @@ it('keeps the daily versions when large ones pass the bytes of the history', () 
   ]);
 });
 
+// g[verify store.compressed]
 it.each([
   ['plain', ''],
   ['compressed', 'x'.repeat(payloadBytesMax)],
-])('tells which %s versions may have a trial, whatever their values say', (_form, value) => {
-  const params = [text('note', `"trial":${value}`)];
-  store.commitPayload(payloadCommit(1, { params }));
-  store.commitPayload(payloadCommit(2, { params, extra: { trial: {} } }));
-  expect([store.mayHaveTrial(1), store.mayHaveTrial(2)]).toEqual([false, true]);
-});
+])(
+  'tells which %s versions may have a trial, whatever their values say, and reads no other',
+  (_form, value) => {
+    const params = [text('note', `"trial":${value}`)];
+    store.commitPayload(payloadCommit(1, { params }));
+    store.commitPayload(payloadCommit(2, { params, extra: { trial: {} } }));
+    const read = vi.spyOn(plainCells, 'get');
+    onTestFinished(() => read.mockRestore());
+    expect([store.mayHaveTrial(1), store.mayHaveTrial(2)]).toEqual([false, true]);
+    expect(read).toHaveBeenCalledTimes(1);
+  },
+);
