@@ -12,6 +12,7 @@ import {
   branchedFrom,
   createdMs,
   earliest,
+  isAcrossRecovery,
   lastShared,
   payloadView,
   termChainOf,
@@ -36,7 +37,9 @@ interface Sides {
 // g[impl undone.cannot-tell]
 export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   const { replaced, current, rival } = sides;
-  const later = [turnAfter(store, replaced) ?? current, current];
+  const later = [turnAfter(store, replaced) ?? current, current].flatMap((payload) =>
+    withEarlierTerms(store, replaced, payload),
+  );
   // A former leader that takes the grove back builds on a payload of a term that it ends. Only that payload's terms tell what is shared.
   const [resumed] = later.flatMap((payload) => {
     const named = branchedFrom(replaced, payload);
@@ -53,6 +56,18 @@ export function commonBase(store: GroveStore, sides: Sides): CommonBase {
   if (shared !== null && shared.seq < replaced.seq) return baseByTerms(store, replaced, shared, later);
   const isBuiltOn = resumed !== undefined && createdMs(replaced) <= createdMs(resumed.base) && rival === null;
   return isBuiltOn ? { isExact: true, payload: replaced } : baseByDates(store, sides);
+}
+
+/**
+ * `payload` and the payloads that its terms and issues went on from, oldest first, back to the terms of `replaced`. A payload names only
+ * the start of its newest issue, so each withdrawn grant hides where the issue before it began.
+ */
+function withEarlierTerms(store: GroveStore, replaced: Payload, payload: Payload): readonly Payload[] {
+  const named = branchedFrom(replaced, payload);
+  const base = named !== null && named.seq < payload.seq ? payloadOf(store, named) : null;
+  if (base === null || isAcrossRecovery(replaced, base) || branchedFrom(replaced, base) === null)
+    return [payload];
+  return [...withEarlierTerms(store, replaced, base), payload];
 }
 
 /** `later`: the payloads of the history whose terms were asked. */

@@ -381,10 +381,14 @@ describe('the version at which two sides parted', () => {
     expect([old.state, undoneOn(old)]).toEqual([{ member: 'leading' }, []]);
   });
 
+  const [lost, unknown] = [{ params: ['lost'] }, { params: [], is_base_unknown: true }];
   it.each([
-    ['is found by a former leader that followed it', false, { params: ['lost'] }],
-    ['is unknown to a former leader that was off', true, { params: [], is_base_unknown: true }],
-  ])('of a takeover within the ended term %s', async (_title, wasOff, named) => {
+    ['is found by a former leader that followed it', false, 0, lost],
+    ['is found by a former leader that has withdrawn a grant since', false, 1, lost],
+    ['is found by a former leader that has withdrawn two grants since', false, 2, lost],
+    ['is unknown to a former leader that was off', true, 0, unknown],
+    ['is unknown to a former leader that was off, and has withdrawn a grant since', true, 1, unknown],
+  ])('of a takeover within the ended term %s', async (_title, wasOff, withdrawals, named) => {
     const { old, standby, member, start } = await withStandby();
     if (wasOff) await old.stop();
     await standby.change({ kind: 'take-over' }, force);
@@ -399,9 +403,14 @@ describe('the version at which two sides parted', () => {
     const between = start(2);
     await between.change({ kind: 'no-standby' }, force);
     await between.set('shared', 'new', force);
+    // The first version above the lost one is then no longer the one that takes the grove back.
+    if (withdrawals > 0) await count(between, 2);
     const leader = start(1);
     grove.advance(60_000);
     await leader.change({ kind: 'take-over' }, force);
+    for (let round = 0; round < withdrawals; round += 1)
+      for (const add of [true, false])
+        expect(await leader.change({ kind: 'standby', add, fp: gone.fp }, force)).toMatchObject({ ok: true });
     start(3);
     grove.advance(60_000);
     expect(undoneOn(leader)).toMatchObject([named]);
@@ -409,31 +418,31 @@ describe('the version at which two sides parted', () => {
 
   // g[verify undone.cannot-tell]
   it.each([
-    ['a takeover', true, []],
-    ['a removal', false, [{ label: 'gone' }]],
-  ])(
-    'is unknown to a restored leader that has withdrawn a grant and missed %s',
-    async (_title, takesOver, back) => {
-      const { old, standby, member, start, directories } = await withStandby();
-      await Promise.all([old.stop(), member.stop()]);
-      const backup = grove.directory();
-      cpSync(directories[0] ?? '', backup, { recursive: true });
-      const first = start(1);
-      await count(first, 5);
-      if (!takesOver) await first.change({ kind: 'revoke', fp: gone.fp }, force);
-      grove.advance(60_000);
-      await first.stop();
-      if (takesOver) await standby.change({ kind: 'take-over' }, force);
-      await standby.stop();
-      grove.advance(5_000);
-      const leader = grove.node(1, { directory: backup });
-      await leader.change({ kind: 'invite', member: shop }, force);
-      await leader.change({ kind: 'no-standby' }, force);
-      start(2);
-      grove.advance(60_000);
-      expect(undoneOn(leader)).toMatchObject([{ is_base_unknown: true, members_back: back }]);
-    },
-  );
+    ['a grant and missed a takeover', true, 0, []],
+    ['two grants and missed a takeover', true, 1, []],
+    ['a grant and missed a removal', false, 0, [{ label: 'gone' }]],
+  ])('is unknown to a restored leader that has withdrawn %s', async (_title, takesOver, further, back) => {
+    const { old, standby, member, start, directories } = await withStandby();
+    await Promise.all([old.stop(), member.stop()]);
+    const backup = grove.directory();
+    cpSync(directories[0] ?? '', backup, { recursive: true });
+    const first = start(1);
+    await count(first, 5);
+    if (!takesOver) await first.change({ kind: 'revoke', fp: gone.fp }, force);
+    grove.advance(60_000);
+    await first.stop();
+    if (takesOver) await standby.change({ kind: 'take-over' }, force);
+    await standby.stop();
+    grove.advance(5_000);
+    const leader = grove.node(1, { directory: backup });
+    await leader.change({ kind: 'invite', member: shop }, force);
+    await leader.change({ kind: 'no-standby' }, force);
+    for (let round = 0; round < further; round += 1)
+      for (const add of [true, false]) await leader.change({ kind: 'standby', add, fp: shop.fp }, force);
+    start(2);
+    grove.advance(60_000);
+    expect(undoneOn(leader)).toMatchObject([{ is_base_unknown: true, members_back: back }]);
+  });
 
   // g[verify recovery.daily-versions]
   it('stays in the history of the new leader, which names only what was lost', async () => {
