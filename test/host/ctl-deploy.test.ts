@@ -43,6 +43,16 @@ const atTerminal = (place: string, options: CtlOptions) =>
     { terminal: true, env: { NO_COLOR: '1' }, ...options },
   );
 
+const appIn = (file: string) => ({ 'app-shop': { kind: 'app', file } });
+/** Writes the params file, and returns a job that applies it with an operator key of its own. */
+async function paramsJob(settings: object) {
+  const env = { XDG_STATE_HOME: at('../job') };
+  const jobKey = (await ctl(['fingerprint', '--own'], { env })).stdout.trim();
+  await ask('keys', 'authorise', jobKey, 'job', '--role', 'publish');
+  write('settings.json', JSON.stringify(settings));
+  return () => ctl(['--host', node.address, '--accept-new', 'apply', at('settings.json')], { env });
+}
+
 beforeEach(async () => {
   laptop = temporaryDirectory();
   makeSigningKey(laptop.path);
@@ -203,12 +213,7 @@ it("a params job stops at a colleague's release that its checkout lacks, and goe
 
 // i[verify deploy.stale]
 it("without git's answer, a job goes back behind its own release, and stops at a person's", async () => {
-  const env = { XDG_STATE_HOME: at('../job') };
-  const jobKey = (await ctl(['fingerprint', '--own'], { env })).stdout.trim();
-  await ask('keys', 'authorise', jobKey, 'job', '--role', 'publish');
-  const set = { 'app-shop': { kind: 'app', file: 'shop.yaml' } };
-  write('settings.json', JSON.stringify({ groups: { sites: { members: ['site'], set } } }));
-  const job = () => ctl(['--host', node.address, '--accept-new', 'apply', at('settings.json')], { env });
+  const job = await paramsJob({ groups: { sites: { members: ['site'], set: appIn('shop.yaml') } } });
   await deploy();
   shell('mkdir ../first; cp -r . ../first; echo two >conf');
   await ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'));
@@ -220,6 +225,32 @@ it("without git's answer, a job goes back behind its own release, and stops at a
   await deploy();
   shell('cp -r ../first/. .');
   expect((await job()).stderr).toMatch(/which this checkout lacks.*--accept stale-checkout/s);
+});
+
+// i[verify deploy.stale]
+it("a job reverts a person's release that was deployed before its commit", async () => {
+  const job = await paramsJob({ groups: { sites: { members: ['site'], set: appIn('shop.yaml') } } });
+  await deploy();
+  shell('git init -b main; git add .; git commit -m one; echo two >conf');
+  await deploy();
+  shell('git commit -am two; git switch -c stale HEAD~1');
+  expect((await job()).stderr).toContain('--accept stale-checkout');
+  shell('git switch main; git revert --no-edit HEAD');
+  expect(await job()).toMatchObject({ exitCode: 0 });
+});
+
+// i[verify deploy.stale]
+it("a job pins a site to the release before a person's, which another file of the app has", async () => {
+  const job = await paramsJob({
+    set: appIn('pinned.signed'),
+    groups: { sites: { members: ['site'], set: appIn('shop.yaml') } },
+    members: { site: { set: appIn('pinned.signed') } },
+  });
+  await deploy();
+  shell('cp shop.yaml.signed pinned.signed; echo two >conf');
+  await deploy();
+  shell('git init -b main; git add .; git commit -m pin');
+  expect(await job()).toMatchObject({ exitCode: 0 });
 });
 
 // i[verify sources.doubts]

@@ -45,10 +45,10 @@ export function hasRelease(
   try {
     const hasIn = (commit: string) => digestAt(io.env, file, commit) === digest;
     const has = hasIn('HEAD') || hasCommits(dirname(file), io.env, message);
-    if (has !== false) return has;
-    // A squash loses the release's commit, and keeps its signed file.
-    const log = ['log', '-z', '-20', '--no-show-signature', '--format=%H', '--', basename(file)];
-    return git(dirname(file), io.env, log).some(hasIn);
+    if (has) return true;
+    // A squash loses the release's commit, and a deploy before the commit names none. Both leave the signed file in the history.
+    const log = ['log', '-z', '-20', '--no-show-signature', '--format=%H', '--ignore-missing', 'HEAD'];
+    return git(dirname(file), io.env, [...log, '--', basename(file)]).some(hasIn) || has;
   } catch (error) {
     showNotes(output, [`git cannot say whether this checkout has a release: ${errorText(error)}`]);
     return undefined;
