@@ -1,7 +1,7 @@
 /**
  * Finds the last payload on which a replaced payload and the leader's history both build.
  *
- * The comparison of the two sides is only right with exactly that payload. With a later one, the changes in force look as if the
+ * The comparison of the two sides is only right with exactly that payload. With a later payload, the changes in force look as if the
  * replaced side had taken them back. With an earlier one, the removal of a member that joined in between is hidden. A term names the
  * payload that it went on from. Within one term the sides come from a restore, and only the dates tell.
  *

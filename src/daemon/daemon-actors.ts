@@ -100,7 +100,7 @@ export function daemonActors(
 
 const lookMs = 10_000;
 
-/** Looks at the machine again and again. `look` returns whether its finding has changed. */
+/** Polls the machine's state. `look` returns whether its finding has changed. */
 export function watchActor(watch: { look(): boolean }, timers: Clock, changed: () => void) {
   return callbackActor(({ inbox }) => {
     const timer = inbox.timer(timers, 'look.due');

@@ -31,7 +31,7 @@ export function downgradeWindowProblem({ dataDir }: NodeView): Problem | null {
     if (lstatSync(path, { throwIfNoEntry: false }))
       return problem(parseTimestamp(readTextFile(path, bytesMax).trim()));
   } catch (error) {
-    // A file that cannot be read is there all the same.
+    // An unreadable file still exists, so the problem is raised without an end time.
     if (!isCode((error as Error).cause, 'ENOENT')) return problem(null);
   }
   return null;

@@ -31,7 +31,7 @@ export type NodeStore = GroveStore &
 export interface StoreExtension<Tables extends object = object> {
   /** `tables` become members of the store. */
   open(database: OpenDatabase): { readonly tables: Declared<Tables>; readonly follower: VersionFollower };
-  /** Adds its fields to the node's own. Those that change often come last. */
+  /** Adds the extension's fields to the node's recovery state. Fields that change often come last. */
   recoveryState(store: NodeStore & Tables, own: LocalState): LocalState;
   /** What a recovery file has of its decisions, as JSON. A change of them is written at once. */
   decisionsIn(recoveryState: LocalState): unknown;

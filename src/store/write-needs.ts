@@ -6,7 +6,7 @@ import type { GroveStore } from '../ports/store.ts';
 
 export type WriteNeed =
   | 'plain'
-  /** A node can do without it. On a full disk it is refused, or it would use up the disk reserve before the version arrives that needs it. */
+  /** An optional write. A full disk refuses it, so that the disk reserve is left for the next version. */
   | 'droppable'
   /** It may store a decision, which the recovery file takes at once. */
   | 'recovery-file'

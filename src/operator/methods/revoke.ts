@@ -210,7 +210,7 @@ function droppedNotes(revoked: readonly RevokedMember[], seq: number): readonly 
   ];
 }
 
-/** Each field is absent when there is nothing to say. */
+/** Whether a revoked member's key can still lead. Both fields are absent for a key that cannot. */
 function whatRemains({ node }: MethodCall, fingerprint: string | undefined) {
   const key = leadingKeys(node).find((known) => known.fingerprint === fingerprint);
   return {

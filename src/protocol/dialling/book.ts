@@ -59,7 +59,7 @@ export interface BookRow {
   readonly trading: boolean;
   /** Who dialled the newest link that is up; null without one. */
   readonly direction: 'inbound' | 'outbound' | null;
-  /** The links that a linked peer says it has; null when it has said nothing. */
+  /** The links that a linked peer says it has; null until the peer reports a count. */
   readonly links: number | null;
   /** The member is on a metered line. */
   readonly metered: boolean;

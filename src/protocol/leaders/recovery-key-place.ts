@@ -2,7 +2,7 @@
  * Whether the grove's recovery key still lies on the node that made it.
  *
  * The problem: `standby add` makes the key on the leader, and the key can never be replaced. If that machine is lost first, its
- * successor must know that nobody has the key. The payload does not say so.
+ * successor must know that nobody has the key. The payload does not record where the key is.
  *
  * The idea: every node keeps a note. A payload that brings the key together with a new grant shows that the leader made it. A node
  * that joined later, or missed versions, learns the truth from the leader's report, and the leader learns from the keeper's report

@@ -29,7 +29,7 @@ export const retriesMax = 64;
 const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
 /** The signed form has this in place of `noBase` beside marks of returns. */
 const noBaseWithReturns: VersionId = { ...noBase, hash: 'f'.repeat(64) };
-/** The same beside resumes. A standby of 0.13.0 takes this one for a real version, and so keeps the list that it does not know. */
+/** The placeholder beside resumes. A standby of 0.13.0 takes it for a real version, and so keeps the unknown list `resumes`. */
 const noBaseWithResumes: VersionId = { ...noBase, hash: 'e'.repeat(64) };
 
 const requestKinds = ['retry', 'restart', 'resume'] as const;

@@ -11,7 +11,7 @@ interface Death {
   readonly after: number;
 }
 
-/** Around one payload: at `first`, at its commit, and after a few of its lines or after those to everybody. */
+/** The crash points of one payload: `first`, before and after its commit, and after 0, 1, 2 or a random number of sent lines. */
 function deathsFrom(first: Death['point'], random: SeededRandom, nodes: number): Death[] {
   return [
     ...([first, 'before-commit', 'after-commit'] as const).map((point) => ({ point, after: 0 })),

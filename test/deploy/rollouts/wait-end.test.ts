@@ -39,7 +39,7 @@ const undone = (count: number, waiting = 0) =>
     { apps: { waiting }, troubles: [{ app: 'shop', code: 'app-rolled-back', count }] },
   );
 
-/** The polls of a row are keyed by the seconds waited. Only the last may end the wait. */
+/** The polls of a row are keyed by the seconds waited. Only the last poll may end the wait. */
 const versions: readonly (readonly [string, WaitEnd | null, Wait, Record<number, Poll>])[] = [
   ['an up-to-date grove', 'done', {}, { 0: grove({ state: 'up-to-date' }, true) }],
   ['a grove at an older version', null, {}, { 0: grove({ state: 'up-to-date' }, true, 1) }],

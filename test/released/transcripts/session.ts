@@ -1,5 +1,5 @@
 /**
- * The commands of the last release's guide, as one session of an operator. Each step goes on where the last one ended.
+ * The commands of the last release's guide, as one session of an operator. Each step starts from the previous step's state.
  *
  * A step is `NODE: WORDS`. `~/` is the session's directory, `{NODE}` a fingerprint and `{NODE address}` an address. `{invite}` and `{token}`
  * are the last ones printed, and `{closed day}` is the weekday in three days.

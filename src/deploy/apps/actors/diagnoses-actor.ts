@@ -82,7 +82,7 @@ export function diagnosesActor(needs: DiagnoseNeeds & Needs<'diagnoses' | 'links
         const reply = (step: DiagnosisMessage['step'], body: string) =>
           send(signDiagnosis(message, step, body, signer));
         note(message);
-        // The exchange still goes on to its end, so that no node on the route keeps it.
+        // The exchange is still completed, so that the nodes on the route can free its state.
         if (message.step === 'challenge' && message.app === signOfLife)
           settle(message.id, { ok: false, reason: 'no-app' });
         if (message.step === 'open') reply('challenge', random.uuid());

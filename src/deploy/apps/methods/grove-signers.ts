@@ -37,7 +37,7 @@ interface KnownList {
   readonly source: string;
   /** The signed definition that writes the list. Absent for a list that is only reported. */
   readonly value?: string;
-  /** All fingerprints of a published list. A report has only the first. */
+  /** All fingerprints of a published list. A report has only the first few, shortened. */
   readonly keys?: readonly string[];
 }
 

@@ -4,7 +4,7 @@ import { guarded, type Objections, type Refused, refusesSigner, someOf } from '.
 import type { GroveSigners } from './signers-results.ts';
 
 // i[impl deploy.untrusted]
-/** `members`: those that get the release. One with an older list than the newest may be about to get that list. */
+/** `members` get the release. A member with an outdated list of signers may be about to get the newest list. */
 export function refuseSigner(
   name: string,
   signer: string,

@@ -17,7 +17,7 @@ export interface SharedFailure extends NextSteps {
   readonly cause: string;
   /** The likely cause: the version to undo, unless there is `way_back`. */
   readonly cause_seq?: number;
-  /** The advice in place of an undo. Its `next` is null when there is no way back, or when the entry's own has that advice. */
+  /** The advice in place of an undo. Its `next` is null when no revert helps, or when the entry's own `next` gives that advice. */
   readonly way_back?: NextSteps;
   /** For a failed release: `diagnose` is a command of the definition, whose output no report has. */
   readonly has_diagnose_command?: true;

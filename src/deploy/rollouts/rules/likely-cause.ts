@@ -44,7 +44,7 @@ export interface LikelyCause {
   readonly revert?: PartialRevert | undefined;
 }
 
-/** Reverts only `names`, to the version in which they last worked. Without names there is no way back. */
+/** Reverts only `names`, to the version in which they last worked. Empty `names` mean that no revert helps. */
 export interface PartialRevert {
   readonly seq: number;
   readonly names: readonly string[];

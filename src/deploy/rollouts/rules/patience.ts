@@ -44,7 +44,7 @@ export interface WatchedMember {
   readonly outcome?: Outcome;
 }
 
-/** What a wait keeps from one answer to the next. Times count from its start, and members are named by their fingerprints. */
+/** The state of a wait between two polls. Times count from its start, and members are named by their fingerprints. */
 export interface Patience {
   readonly end: 'timed-out' | 'failed' | null;
   /** When the time-out ends the wait, going by the last answer. */

@@ -135,7 +135,7 @@ export function Undo({ target, text = 'Undo' }: { readonly target: UndoTarget; r
 }
 
 // g[impl report.way-back]
-/** Takes the place of Undo where the leader advises a revert. Other ways back have no button here. */
+/** Takes the place of Undo where the leader advises a revert. The strip has no button for other advised commands. */
 export function Revert({ steps }: { readonly steps: NextSteps }) {
   const action = steps.actions?.find(({ command }) => command === 'grove revert');
   if (action === undefined || !can('/grove/revert')) return null;

@@ -31,8 +31,8 @@ export function placesIn(changes: readonly HistoryChange[]): readonly Place[] {
 }
 
 /**
- * Names the newest change of each place; without any, those of the same params on other levels. Null if nobody has touched these params.
- * A version that the history lacks may have.
+ * Names the newest change of each place; if no place changed, the changes of the same params on other levels. Null if nobody has touched these params.
+ * A version that the history lacks may have changed them.
  */
 export function changesOf(places: readonly Place[], { versions, missing }: Since): string | null {
   const keyOf = (place: Place) => `${place.name} ${levelKey(place)}`;
