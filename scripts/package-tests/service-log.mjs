@@ -79,7 +79,7 @@ const oldLines = [
     edit: ['Restart=always', 'KillMode=process'],
     running: { 'serve.sh': `while :; do ${privateLine}; sleep .1; done &\n${good['serve.sh']}` },
     failing: { 'serve.sh': `${noteId}; ${unwell}` },
-    cause: /health check/,
+    cause: /the command of confirm exited with 1/,
     hasNewId: true,
   },
   {
