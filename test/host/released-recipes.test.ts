@@ -19,14 +19,25 @@ const carried = [
   'grove-node_arm64.deb',
 ];
 
-it.each(['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'] as const)(
+it.each([
+  '0.5.0',
+  '0.6.0',
+  '0.7.0',
+  '0.8.0',
+  '0.9.0',
+  '0.10.0',
+  '0.11.0',
+  '0.12.0',
+  '0.13.0',
+  '0.14.0',
+] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (release) => {
     const archive = fileURLToPath(new URL(`../released/recipes-${release}.tar.gz`, import.meta.url));
     const { path, remove } = temporaryDirectory();
     onTestFinished(remove);
     unpackReleased(`${path}/released`);
-    const released = createRequire(`${path}/released/dist/src/apps/`);
+    const released = createRequire(`${path}/released/dist/src/deploy/apps/`);
     const recipes = execFileSync('tar', ['-xvzf', archive, '-C', path], { encoding: 'utf8' })
       .split('\n')
       .filter((name) => name.endsWith('.yaml'));
@@ -35,7 +46,7 @@ it.each(['0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.
 
     for (const name of recipes) {
       const file = `${path}/${name}`;
-      const earlier = released('./signed-definition.js').readSignableApp(file);
+      const earlier = released('./index.js').readSignableApp(file);
       const today = readSignableApp(file);
       expect(today, name).toEqual(earlier);
       expect(definitionText(today.definition), name).toBe(

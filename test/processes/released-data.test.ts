@@ -16,11 +16,15 @@
  * The formats of `groves` have a leader `office` and a member `site`, which have used what their release offered: values on three levels, a secret,
  * a token, a standby, a recovery key, a signed app `shop`, and a trial of `server` that has passed. The site's app `web` writes `server` and
  * the secret to `www/web.conf`, and a line to `www/runs` at each run. From 0.1.0 on there is an encrypted backup of the leader.
+ * The grove of 0.14.0 has also reverted a group's value, and resumed `shop` from the leader, which repaired a hand edit. Beside it lies the
+ * directory `till` of a program, whose config has accepted the `port` 80 and a secret, and then refused the `port` eighty.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
+import { startNode } from '../../src/daemon/index.ts';
 import { variations } from '../long-run.ts';
 import { publishTo } from './publishing.ts';
 import { createPlace, ctl, type Daemon, deadlineMs, type Place } from './support.ts';
@@ -195,6 +199,7 @@ it.each([
 );
 
 const groves = [
+  { release: '0.14.0', format: '34-config', hasTrial: true },
   { release: '0.13.0', format: '34-grove', hasTrial: true },
   { release: '0.3.0', format: 23, hasTrial: true },
   { release: '0.2.0', format: 18, hasTrial: true },
@@ -238,6 +243,17 @@ it.each(groves)(
   },
 );
 
+// g[verify store.migrations]
+it('a program of 0.14.0 starts with the values that its config last accepted', async () => {
+  const node = await startNode({
+    dataDir: placeWith('34-config').directory('till'),
+    listen: ['127.0.0.1:0'],
+  });
+  onTestFinished(() => node.close());
+  const config = await node.config({ port: z.coerce.number(), pin: z.string() }, () => {});
+  expect(config.current).toEqual({ port: 80, pin: 'hidden-word' });
+});
+
 it.each(groves.slice(0, -1))('an encrypted backup of $release is restored', async ({ format }) => {
   const place = placeWith(format);
   writeFileSync(place.directory('passphrase'), 'correct horse battery\n');
@@ -253,7 +269,7 @@ it.each(groves.slice(0, -1))('an encrypted backup of $release is restored', asyn
 });
 
 // g[verify healing.record]
-it.each(variations<(typeof groves)[number]>(groves[1], groves[0], ...groves.slice(2)))(
+it.each(variations<(typeof groves)[number]>(groves[2], groves[0], groves[1], ...groves.slice(3)))(
   'a member of $release has its record after the first start, and then heals',
   async ({ format }) => {
     const place = placeWith(format);

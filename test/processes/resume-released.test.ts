@@ -1,4 +1,4 @@
-/** A grove in which the hub, which is also the standby, runs 0.13.0. The site has only IPv6 and the leader only IPv4, so the hub carries all between them. */
+/** A grove in which the hub, which is also the standby, runs the last release. The site has only IPv6 and the leader only IPv4, so the hub carries all between them. */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ it.each([
   ['a first term', false],
   ['a withdrawn grant', true],
 ])(
-  'a standby of 0.13.0 carries the new fields, and takes over while a resume is in force, after %s',
+  'a standby of the last release carries a resume and its report, and takes over while a resume is in force, after %s',
   async (_title, hasWithdrawn) => {
     const place = createPlace();
     onTestFinished(() => place.clear());
@@ -44,7 +44,7 @@ it.each([
     await soon(() => leader.ask('apps', 'fleet')).toMatchObject({ apps: [{ states: { held: 2 } }] });
     writeFileSync(join(place.path, 'site.conf'), 'edited');
     expect(await leader.ask('apps', 'resume', 'shop', '--on', 'all')).toMatchObject({
-      resume: { asked: [{ label: 'site' }], unable: [{ label: 'hub' }] },
+      resume: { asked: { length: 2 } },
     });
     const repaired = {
       heard_through: 'hub',
@@ -55,7 +55,7 @@ it.each([
     const version = (await leader.ask('payload')) as { readonly payload: { readonly seq: number } };
     await soon(() => hub.ask('grove', 'status')).toMatchObject({
       current_seq: version.payload.seq,
-      problems: [{ code: 'loopback-only' }, { code: 'app-held' }],
+      problems: [{ code: 'loopback-only' }],
     });
 
     await site.ask('apps', 'hold', 'shop');

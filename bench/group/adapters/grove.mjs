@@ -2,7 +2,7 @@
  * Our node, of today or of the release, as a node under test: the daemon's own bundles and settings of V8, in this process. With
  * `settings.withApps` each member has an app that follows the document, and holds the document when that app has it.
  */
-import { fileOf, released } from '../../lib/builds.mjs';
+import { fileOf } from '../../lib/builds.mjs';
 import { nowNs } from '../../lib/time.mjs';
 import { createBulk, createDocument, markerOf } from '../node-under-test.mjs';
 
@@ -17,8 +17,7 @@ async function load(build) {
   const daemon = (path) => import(fileOf(build, `src/daemon/${path}.js`));
   (await import(fileOf(build, 'src/heap/index.js'))).keepHeapSmall();
   // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
-  // The library of 0.13.0 is not its daemon's bundle.
-  const node = await daemon(build === released ? 'bundled/start-node' : 'index');
+  const node = await daemon('index');
   return { ...node, ...(await daemon('program/first-runs')) };
 }
 

@@ -1,7 +1,6 @@
 /** Runs each command on a copy of a grove. Times are processor times in milliseconds. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { released } from '../../lib/builds.mjs';
 import { figure } from '../../lib/report.mjs';
 import { sleep } from '../../lib/time.mjs';
 import { startLinked } from '../daily/fleet.mjs';
@@ -12,7 +11,7 @@ import { meetConflict, openView, views } from './page.mjs';
 const idleMs = 10_000;
 const pollMs = 8_000;
 
-/** Returns the time of each row by its name. The release lacks the rows of commands that are newer. */
+/** Returns the time of each row by its name. */
 export async function measureCommands(fleet, repeats, log) {
   const times = {};
   /** `work` may resolve with the result of a command, whose time is added to that of `nodes`. */
@@ -24,7 +23,7 @@ export async function measureCommands(fleet, repeats, log) {
     times[name] = (spentMs + usedMs()) / rounds;
     log(`scale: ${name}: ${figure(times[name])} ms`);
   };
-  const run = { ...fleet, timed, isNew: fleet.build !== released };
+  const run = { ...fleet, timed };
   for (const measure of [firstLooks, changes, tables, programs, trial, recovery]) await measure(run);
   return times;
 }
@@ -32,17 +31,17 @@ export async function measureCommands(fleet, repeats, log) {
 const once = { rounds: 1 };
 const seqOf = async (leader) => (await leader.ask('/grove/status')).current_seq;
 
-async function firstLooks({ leader, member, timed, isNew }) {
+async function firstLooks({ leader, member, timed }) {
   await startLinked({ leader, member }, ['--inspect', '127.0.0.1:0']);
   await timed('the first `trial` after a start', () => leader.ctl('trial'), once);
   for (const [name, view] of Object.entries(views))
     await timed(`the page: the first view of ${name}`, () => openView(leader, view), once);
   await timed('`status`', () => leader.ctl('status'));
   await timed('`members`', () => leader.ctl('members'));
-  if (isNew) await timed('`members --machines`', () => leader.ctl('members', '--machines'));
+  await timed('`members --machines`', () => leader.ctl('members', '--machines'));
 }
 
-async function changes({ leader, member, paramsFile, timed, isNew }) {
+async function changes({ leader, member, paramsFile, timed }) {
   const before = await seqOf(leader);
   const set = (...words) => leader.ctl('set', ...words);
   await timed('`set`', (round) => set('note', `set ${round}`));
@@ -55,8 +54,7 @@ async function changes({ leader, member, paramsFile, timed, isNew }) {
   await timed('`undo`', (round) => leader.ctl('undo', `${last + round}`));
   const backAndForth = (round) => `${round % 2 === 0 ? before : last}`;
   await timed('`revert`', (round) => leader.ctl('revert', backAndForth(round)));
-  if (isNew)
-    await timed('`revert --on`', (round) => leader.ctl('revert', backAndForth(round + 1), '--on', 'site-1'));
+  await timed('`revert --on`', (round) => leader.ctl('revert', backAndForth(round + 1), '--on', 'site-1'));
   await timed('`apply`', (round) => {
     const text = readFileSync(paramsFile, 'utf8');
     writeFileSync(paramsFile, text.replace(/site-name: .*/, `site-name: applied-${round}.example.org`));
@@ -66,14 +64,13 @@ async function changes({ leader, member, paramsFile, timed, isNew }) {
   await timed('`unset --dry-run` of a value that an app follows', () =>
     leader.ctl('unset', 'ntp-server', '--dry-run'),
   );
-  if (isNew)
-    await timed('`apps resume --on`', async () => {
-      await member.ctl('apps', 'hold', 'chrony');
-      return leader.ctl('apps', 'resume', 'chrony', '--on', 'site-1');
-    });
+  await timed('`apps resume --on`', async () => {
+    await member.ctl('apps', 'hold', 'chrony');
+    return leader.ctl('apps', 'resume', 'chrony', '--on', 'site-1');
+  });
 }
 
-async function tables({ leader, place, timed, isNew }) {
+async function tables({ leader, place, timed }) {
   const apply = (round, members) => {
     const file = join(place, 'table.yaml');
     writeFileSync(file, `set: {note: table ${round}}\nmembers: ${members}\n`);
@@ -82,16 +79,15 @@ async function tables({ leader, place, timed, isNew }) {
   await apply('first', 'sites.csv');
   await leader.rest();
   await timed('`apply` of a table', (round) => apply(round, 'sites.csv'));
-  if (isNew)
-    await timed('`apply` of a table with YAML', (round) =>
-      apply(round, '[sites.csv, {site-1: {set: {tills: [{name: front}]}}}]'),
-    );
+  await timed('`apply` of a table with YAML', (round) =>
+    apply(round, '[sites.csv, {site-1: {set: {tills: [{name: front}]}}}]'),
+  );
 }
 
 /** A program takes the place of the member's daemon. */
-async function programs({ leader, member, timed, isNew }) {
+async function programs({ leader, member, timed }) {
   const nodes = [member];
-  for (const way of isNew ? ['watch', 'config'] : ['watch']) {
+  for (const way of ['watch', 'config']) {
     await member.stop();
     await timed(`\`node.${way}\`: a start`, () => member.startProgram(way), { nodes, ...once });
     await until(

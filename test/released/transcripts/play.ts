@@ -86,6 +86,7 @@ async function playOnce(programs: Programs, steps: readonly string[], isJson: bo
 async function playWait(step: string, daemons: ReadonlyMap<string, Daemon>): Promise<void> {
   const office = daemons.get('office') as Daemon;
   if (step === 'wait for the apps of clinic-7') return untilAppsAreReported(daemons);
+  if (step === 'wait for the hold of clinic-7') return untilHeld(office);
   if (step === 'wait until no member is silent') return untilNoMember(office, isSilent);
   await untilAtRest(daemons, /^wait for (\S+) to lead$/.exec(step)?.[1]);
   if (step === 'wait') await untilAppsAreReported(daemons);
@@ -112,6 +113,15 @@ async function untilNoMember(leader: Daemon, matches: (member: ListedMember) => 
     return members.filter(matches);
   };
   await vi.waitFor(async () => expect(await matching()).toEqual([]), { timeout: deadlineMs, interval: 100 });
+}
+
+async function untilHeld(leader: Daemon): Promise<void> {
+  const apps = async () => ((await leader.ask('members', 'clinic-7')) as { apps: unknown[] }).apps;
+  const held = expect.objectContaining({ state: 'held' });
+  await vi.waitFor(async () => expect(await apps()).toContainEqual(held), {
+    timeout: deadlineMs,
+    interval: 100,
+  });
 }
 
 /** What a publish says of a param's followers depends on the site's report. */

@@ -289,8 +289,8 @@ const lines = `
   office: apply ~/records.yaml --dry-run
   office: apply ~/records.yaml --wait
   office: get users
-  office: set api-key '\${API_KEY}' --kind password [--for-all]
-  office: set api-key '\${API_KEY}' --kind password --accept stand-in [--for-all]
+  office: set api-key '\${API_KEY}' --kind password --for-all
+  office: set api-key '\${API_KEY}' --kind password --accept stand-in --for-all
   office: retry till
   office: retry till --accept unknown-app
   office: set release NOT-A-RELEASE --wait
@@ -375,7 +375,7 @@ const lines = `
   office: history stock
   office: undo --yes --wait
 
-  office: apps deploy ~/stock.yaml --key ~/daily --message "The first list again" --yes [--accept stale-checkout]
+  office: apps deploy ~/stock.yaml --key ~/daily --message "The first list again" --yes --accept stale-checkout
   office: history stock
   office: apps rollback stock --dry-run
   office: apps fleet stock
@@ -387,7 +387,18 @@ const lines = `
 
   office: unset app-stock --on clinic-7 --dry-run
   office: unset app-stock --on clinic-7
-  office: set greeting Forced --force
+
+  office: members --machines
+  clinic-7: apps hold time
+  wait for the hold of clinic-7
+  office: apps resume time --on clinic-7
+  office: apps resume till --on clinic-7
+  office: set smtp-secret hunter2hunter2
+  office: set banner North --on north
+  office: revert {previous version} banner --on north
+  office: revert 4 banner --on-all --dry-run
+  office: history --steps
+  office: take-over
 `
   .trim()
   .split(/\s*\n\s*/);
