@@ -1,5 +1,5 @@
 /** Changes that the node has not answered yet. Ctrl-C withdraws them, so that an ended command publishes nothing later. */
-import { randomBytes } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import type { OperatorClient } from '../operator/index.ts';
 import { refusalOf } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
@@ -13,7 +13,7 @@ const waiting = 'No answer yet: the node waits for other members. Ctrl-C withdra
 
 /** Identifies a pending publish or join, so that Ctrl-C can withdraw the request. */
 export function requestId(): string {
-  return randomBytes(16).toString('hex');
+  return randomUUID();
 }
 
 export class ChangesUnderWay {
