@@ -388,7 +388,6 @@ const lines = `
   office: unset app-stock --on clinic-7 --dry-run
   office: unset app-stock --on clinic-7
 
-  office: members --machines
   clinic-7: apps hold time
   wait for the hold of clinic-7
   office: apps resume time --on clinic-7
