@@ -237,7 +237,7 @@ export interface Past {
   readonly records: readonly (MachineRecord | (RecordBase & { readonly kind: 'gap' }))[];
   /** The actors that the records name, as each was first seen. Some have ended. */
   readonly actors: readonly ActorRecord[];
-  /** When the node began to record, and the newest failures that its event log has from before. Absent from 0.13.0. */
+  /** When the node began to record, and the newest failures that its event log has from before. Absent in a past that is only a gap. */
   readonly beginning?: { readonly at: number; readonly failures: readonly EventRecord[] };
 }
 

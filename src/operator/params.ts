@@ -33,11 +33,7 @@ const guardCodeSchema = z.string().refine((code) => Object.hasOwn(guardTable, co
 });
 
 // i[impl guards.accept]
-export const acceptOptions = {
-  accept: z.array(guardCodeSchema).max(64).optional(),
-  /** Lifts nothing. The command line of 0.13.0 sends it. */
-  force: z.boolean().optional(),
-};
+export const acceptOptions = { accept: z.array(guardCodeSchema).max(64).optional() };
 
 /** Every change of a grove can be made conditional, let past guards, explained, and withdrawn while it waits. */
 export const changeOptions = {

@@ -84,11 +84,10 @@ export interface ListedKey extends NamedMember {
   readonly unconfirmed?: boolean;
 }
 
-/** The previous release leaves both fields out when the request named no role. */
 export interface KeyAuthorised {
-  readonly role?: Role;
+  readonly role: Role;
   /** Null for a new key. */
-  readonly role_before?: Role | null;
+  readonly role_before: Role | null;
 }
 
 /** Names secrets that need new values after a change of members or leaders. */

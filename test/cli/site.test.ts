@@ -160,7 +160,7 @@ it('apps resume --on needs an admin, names whom it asks, and waits until the hol
   const { exitCode, stdout } = await ended;
   expect([exitCode, JSON.parse(stdout).resume]).toMatchObject([
     0,
-    { text: 'shop on nelson', asked: [{ label: 'nelson' }], skipped: [], unable: [] },
+    { text: 'shop on nelson', asked: [{ label: 'nelson' }], skipped: [] },
   ]);
   expect((await run('history --limit 1')).stdout).toContain('resume of shop on nelson');
 });

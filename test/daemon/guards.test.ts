@@ -43,11 +43,7 @@ it('a refusal lists the guards of the request and of the publisher, and each --a
   expect(payloadOf(leader).seq).toBe(seq);
   expect(await codesWith('stand-in', 'new-reader')).toBe('published');
 
-  expect(await run('leave', '--force')).toMatchObject({
-    exitCode: 2,
-    stderr: expect.stringContaining('--accept CODE'),
-  });
-  expect(await leader.request('/grove/leave', { force: true })).toMatchObject({ ok: false });
+  expect(await leader.request('/grove/leave', { force: true } as never)).toMatchObject({ ok: false });
   expect((await run('leave', '--accept', 'holding')).stderr).toContain('--accept leader-leaves');
   expect((await run('leave', '--accept', 'holding,leader-leaves')).exitCode).toBe(0);
 });
@@ -83,7 +79,7 @@ it('the reference has a row for each guard', () => {
 });
 
 // i[verify guards.accept]
-it('no message and no page but that on upgrading names --force, and each --accept names a guard', () => {
+it('no message and no page names --force, and each --accept names a guard', () => {
   const files = ['src', 'machines', 'actors', 'docs', 'packaging']
     .flatMap((folder) =>
       readdirSync(new URL(folder, root), { recursive: true, encoding: 'utf8' }).map(
@@ -92,9 +88,7 @@ it('no message and no page but that on upgrading names --force, and each --accep
     )
     .filter((path) => /\.(?:tsx?|md|sh)$/.test(path))
     .concat('README.md');
-  expect(files.filter((path) => /(?<!'|rm |dpkg [^\n]*)--force\b/.test(textOf(path)))).toEqual([
-    'docs/upgrading.md',
-  ]);
+  expect(files.filter((path) => /(?<!'|rm |dpkg [^\n]*)--force\b/.test(textOf(path)))).toEqual([]);
   const named = files.flatMap((path) =>
     [...textOf(path).matchAll(/--accept ([a-z][a-z-]+)/g)].map(([, code]) => code),
   );

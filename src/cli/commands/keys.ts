@@ -73,7 +73,7 @@ async function authorise(
     given === undefined ? await knownKey(request, name) : { fingerprint: name, label: given };
   const answer = await request('/keys/authorise', { fingerprint, label, role });
   output.result(answer);
-  const withRole = `with the role ${safe(answer.role ?? 'admin')}`;
+  const withRole = `with the role ${safe(answer.role)}`;
   output.line(`authorised ${safe(plainLabel(label))} (${short(fingerprint)}) ${withRole}`);
   if (given !== undefined && !output.json)
     output.note(`the key's owner reaches this node after:\n  ${await accessLine(context)}`);

@@ -21,7 +21,6 @@ const switchedOff: Record<FlagsIn<GroveCommand>, false | undefined> = {
   acceptRollback: false,
   add: false,
   althoughRemoved: false,
-  force: false,
   instead: false,
   isNumbered: false,
   keepsLeader: false,

@@ -6,7 +6,6 @@ import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import type { Signer } from '../../ports/signer.ts';
 import {
-  capacityFeature,
   decodeInvite,
   type EnrolmentToken,
   type Invite,
@@ -195,7 +194,6 @@ function paramsOf({ token, host, machineId }: AskOptions): { readonly [key: stri
   return {
     secret: token.secret,
     host: printable(host, enrolmentLimits.hostCharactersMax),
-    features: [capacityFeature],
     ...machine,
   };
 }

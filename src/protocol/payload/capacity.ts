@@ -12,9 +12,6 @@ import { capacityBytesMax, isCapacity, payloadBytesLeaderMax } from '../limits.t
 import { say, step, type Wording } from '../problems/wording.ts';
 import type { Capacity, Json, Payload } from '../types.ts';
 
-/** In reports and in requests to enrol: the program can be a member of a grove with a raised capacity. */
-export const capacityFeature = 'capacity';
-
 const kibibyte = 1_024;
 const mebibyte = 1_048_576;
 

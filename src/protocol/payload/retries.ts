@@ -29,7 +29,7 @@ export const retriesMax = 64;
 const noBase: VersionId = { hash: '0'.repeat(64), seq: integerMax };
 /** The signed form has this in place of `noBase` beside marks of returns. */
 const noBaseWithReturns: VersionId = { ...noBase, hash: 'f'.repeat(64) };
-/** The placeholder beside resumes. A standby of 0.13.0 takes it for a real version, and so keeps the unknown list `resumes`. */
+/** The placeholder beside resumes. */
 const noBaseWithResumes: VersionId = { ...noBase, hash: 'e'.repeat(64) };
 
 const requestKinds = ['retry', 'restart', 'resume'] as const;
@@ -42,7 +42,7 @@ export function requestKind({ restart, resume }: RetryScope): RequestKind {
 // g[impl retry.field] g[impl resume.field]
 /**
  * The field `after` of a payload with requests, a displaced trial or marks of returns. `noBase` is signed only beside `retries`.
- * A standby of 0.13.0 must print the same again, and drops an empty `retries` beside neither restarts nor a displaced trial.
+ * Every release must print a stored version as it was signed: without an empty `retries` beside neither restarts nor a displaced trial.
  */
 export function afterWithRetries(
   requests: readonly Retry[],

@@ -267,9 +267,6 @@ it("takes the text 'false' for false in a flag, and for a text everywhere else",
   const secret = { kind: 'secret', name: 'token', secretKind: 'password', for: null };
   await execute({ ...secret, for: [leader.fingerprint] }, { secretValue: 'a' });
   await execute({ ...secret, keepsReaders: 'false' }, { secretValue: 'b', accept: ['holding'] });
-  expect(await leader.control.execute({ type: 'leave', force: 'false' } as never, me)).toMatchObject({
-    ok: false,
-  });
   const newcomers = [{ fp: 'cd'.repeat(32), wanted: 'guest', isNumbered: 'false' }];
   await execute({ kind: 'enrol', newcomers }, { accept: ['holding'] });
   await execute(

@@ -9,7 +9,7 @@ import { result } from '../../../operator/method.ts';
 import { sha256Schema } from '../../../operator/params.ts';
 import type { Empty } from '../../../operator/results.ts';
 import { passTurn } from '../../../operator/turns.ts';
-import { programFeatures, refusalOf } from '../../../protocol/index.ts';
+import { refusalOf } from '../../../protocol/index.ts';
 import { type DeployCaller, method } from '../../method.ts';
 import { basesMax, manifestBytesMax, namedSources, readManifest, topDirectories } from '../../rules.ts';
 import type { UploadPage } from '../ports/source-uploads.ts';
@@ -46,7 +46,6 @@ export const filesMethods = {
       readonly directories?: readonly string[];
       readonly is_whole: boolean;
       readonly is_leader: boolean;
-      readonly features?: readonly string[];
     }>(),
     run: (call, { source, directories }) => {
       const is_whole = call.node.system.uploads.holds(source);
@@ -58,7 +57,6 @@ export const filesMethods = {
         value: {
           is_whole,
           is_leader: refuseUnlessLeader(call) === null,
-          features: programFeatures,
           ...(listed && { directories: [...listed] }),
         },
       };

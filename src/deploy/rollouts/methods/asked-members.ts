@@ -6,7 +6,6 @@ import {
   askedBy,
   changedNames,
   clockKey,
-  hasFeature,
   listedApp,
   narrowedTo,
   refusalOf,
@@ -59,7 +58,6 @@ export async function retriedMembers(
     ...(hurried.length > 0 && { hurried }),
     failing: named(asked.filter(fails)),
     held: named(asked.filter(isHeld)),
-    unable: [],
   };
 }
 
@@ -78,15 +76,13 @@ export async function resumedMembers(
 ): Promise<Result<ResumedMembers & Pick<RetryScope, 'clocks'>, Refusal>> {
   const members = await membersWithApp(parts, scope);
   if (!members.ok) return members;
-  const isOlder = ({ fp, evidence: { heard } }: JudgedMember) =>
-    fp !== parts.ownFingerprint && heard !== null && !hasFeature(heard.report, 'resume');
   const isSkipped = (member: JudgedMember) =>
     listedApp(member.evidence.heard?.report, scope.app) !== undefined &&
     !failureCodes(member, scope.app).includes('on-hold');
-  const able = members.value.filter((member) => !isOlder(member));
-  const heldFirst = able.toSorted((left, right) => Number(isSkipped(left)) - Number(isSkipped(right)));
-  const unable = named(members.value.filter(isOlder));
-  return { ok: true, value: { ...sorted(able, isSkipped), unable, ...clocksOf(parts, heldFirst) } };
+  const heldFirst = members.value.toSorted(
+    (left, right) => Number(isSkipped(left)) - Number(isSkipped(right)),
+  );
+  return { ok: true, value: { ...sorted(members.value, isSkipped), ...clocksOf(parts, heldFirst) } };
 }
 
 /** A report is dated to the second, and may be on its way for some seconds. */
@@ -126,7 +122,6 @@ function sorted(
     ...(off.length > 0 && { off: named(off) }),
     asked: named(asked),
     skipped: named(members.filter(isSkipped)),
-    unable: [],
   };
 }
 

@@ -23,8 +23,6 @@ export interface RetriedMembers {
   readonly hurried?: readonly (Named[number] & { readonly app: string })[];
   /** Members with an app that is held on site, and stays held. */
   readonly held: Named;
-  /** Always empty. The command line of the previous release reads it. */
-  readonly unable: Named;
 }
 
 /** The members that a restart request addresses, by their last reports. Members without the app are in no list. */
@@ -34,14 +32,10 @@ export interface RestartedMembers {
   readonly off?: Named;
   /** Their app fails, has undone a change, or is held. */
   readonly skipped: Named;
-  /** Always empty. The command line of the previous release reads it. */
-  readonly unable: Named;
 }
 
 /** The same for a resume. */
 export interface ResumedMembers extends RestartedMembers {
   /** Their app is not held. */
   readonly skipped: Named;
-  /** Their release is too old for the request. */
-  readonly unable: Named;
 }

@@ -98,11 +98,6 @@ export async function resumeApp(
   );
   if (!published.ok) return published;
   const notes = [
-    ...sentence(
-      members.unable,
-      (labels) =>
-        `Too old for this request: ${labels}. A hold there stays until \`seedling-ctl apps resume ${app}\` is run on site.`,
-    ),
     ...sentence(members.skipped, (labels) => `No hold of ${app} is reported by ${labels}.`),
     ...sentence(members.off ?? [], (labels) => `The hold ends when the member is back: ${labels}.`),
   ];
@@ -115,10 +110,10 @@ async function publishForApp(
   call: DeployCaller,
   named: { readonly app: string; readonly on: string },
   scope: RetryScope,
-  { asked, skipped, unable }: RestartedMembers,
+  { asked, skipped }: RestartedMembers,
   options: PublishOptions,
 ) {
-  const isUnknown = asked.length + skipped.length + unable.length === 0;
+  const isUnknown = asked.length + skipped.length === 0;
   const unknown =
     isUnknown && ((await unknownApp(call, named.app)) ?? { ...named, hint: 'see `apps fleet`' });
   const objections = unknown ? [guarded('unknown-app', unknown)] : [];

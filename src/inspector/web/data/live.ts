@@ -1,6 +1,6 @@
 /** Feeds the live timeline from the `machines` channel, and the contexts of the watched actors. */
 import { signal } from '@preact/signals';
-import type { ActorContext, FeedFrame, Past } from '../../contract.ts';
+import type { ActorContext, FeedFrame } from '../../contract.ts';
 import { onFrame, subscribe } from './feed.ts';
 import { Timeline } from './timeline.ts';
 
@@ -23,8 +23,7 @@ function takeFrame(frame: FeedFrame): void {
     liveTimeline.retireActors();
     contexts.value = new Map();
   }
-  if (frame.type === 'actors')
-    liveTimeline.setActors(frame.actors, frame.past && withBeginning(frame.past, frame.now));
+  if (frame.type === 'actors') liveTimeline.setActors(frame.actors, frame.past);
   else if (frame.type === 'records') liveTimeline.add(frame.records, frame.lost, frame.now);
   else if (frame.type === 'contexts') {
     const next = new Map(contexts.value);
@@ -33,12 +32,6 @@ function takeFrame(frame: FeedFrame): void {
     while (next.size > contextsMax) next.delete(next.keys().next().value ?? '');
     contexts.value = next;
   }
-}
-
-/** The previous release does not say when it began to record, so a gap stands for the time before. */
-function withBeginning(past: Past, now: number): Past {
-  const gap = { kind: 'gap', at: past.records[0]?.at ?? now } as const;
-  return past.beginning === undefined ? { ...past, records: [gap, ...past.records] } : past;
 }
 
 const contextsMax = 16;
