@@ -111,3 +111,13 @@ it("a read-only file system does not count, and one that only the node's sandbox
     '1 0 0:1 / / ro - ext4 /dev/a rw,errors=remount-ro\n2 1 0:2 / /x ro - squashfs /dev/b ro,errors=continue';
   expect([isReadOnly(mounts, 1), isReadOnly(mounts, 2)]).toEqual([false, true]);
 });
+
+it.each([
+  [100_000, 9_999, true, true],
+  [100_000, 12_000, false, true],
+  [10_000_000, 30_000, false, false],
+  [0, 0, false, false],
+])('a disk with %i inodes, of which %i are free, begins to be low: %s', (files, freeFiles, begins, stays) => {
+  const space = { bytes: 100, freeBytes: 90, files, freeFiles };
+  expect([isLow(space, false), isLow(space, true)]).toEqual([begins, stays]);
+});
