@@ -110,6 +110,20 @@ it('a burst of versions is not read for the record, and an operator key and a re
   await expectRecorded({ way: { isRevoked: true } });
 });
 
+it('a suspended key is still suspended after a healing', async () => {
+  const { directory, time, store } = await runningMember();
+  const suspended = ['00'.repeat(32), 'ab'.repeat(32)];
+  store.operatorKeys.authorise({ fingerprint: 'ab'.repeat(32), label: 'laptop' });
+  store.operatorKeys.setUnconfirmed(suspended);
+  time.advance(dayMs);
+  await expect.poll(() => JSON.stringify(readRecoveryCopies(directory))).toContain('00'.repeat(32));
+  truncateSync(join(directory, 'grove.db'));
+  time.advance(dayMs);
+  store.care.reopen();
+  expect(store.note(healingNote)).not.toBeNull();
+  expect(store.operatorKeys.unconfirmed()).toEqual(suspended);
+});
+
 // g[verify healing.daily]
 it('damage that no call meets is found within a day, and a damaged copy of the record is written again', async () => {
   const { directory, time, store } = await runningMember();
