@@ -160,7 +160,7 @@ describe('input', () => {
       openRunner(),
       shell(script, { stdin: new TextEncoder().encode('{"a":1}\n') }),
     );
-    expect(output).toMatch(/^\{"a":1\}\n\/dev\/shm\/grove-[0-9a-f]{24} \(deleted\)\n$/);
+    expect(output).toMatch(/^\{"a":1\}\n\/dev\/shm\/grove-[0-9a-f]{48} \(deleted\)\n$/);
   });
 
   // i[verify app.stdin]
@@ -366,6 +366,18 @@ describe.runIf(isLinux)('a command that forks away', () => {
     expect(await killed).toBe(3);
     const last = await over;
     expect(last).toMatchObject({ end: { signal: 'SIGKILL', timedOut: false } });
+  });
+
+  it.each([
+    ['a step', 'env -i /bin/sh -c "$0" </dev/null; :'],
+    ['the whole command', 'exec env -i /bin/sh -c "$0"'],
+  ])('ends although %s has cleared its environment', async (_which, script) => {
+    const file = join(temporaryDirectory(), 'pid');
+    const step = `sleep 600 & echo $! > ${file}.new; mv ${file}.new ${file}; wait`;
+    listen(openRunner(), shell('', { id: 'cleared', command: ['/bin/sh', '-c', script, step] }));
+    await until(() => existsSync(file));
+    await new Promise((resolve) => openRunner().stopLeftover('cleared', resolve));
+    await untilDead(Number(readFileSync(file, 'utf8')));
   });
 
   it('is not taken for the run of another node', async () => {

@@ -3,17 +3,27 @@
  * as `/dev/stdin` and breaks when the reader exits early. Only used with a memory file system, because secret values
  * must not reach a disk.
  */
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { closeSync, constants, fchownSync, openSync, rmSync, writeSync } from 'node:fs';
 
 /** Where Linux has its file system in memory. */
 export const memoryDirectoryDefault = '/dev/shm';
 
+/** How the input file of a run begins, by which its processes are found. */
+export function inputNameOf(mark: string): string {
+  return `/grove-${createHash('sha256').update(mark).digest('hex').slice(0, 24)}`;
+}
+
 // i[impl app.stdin]
 /** Opens a file descriptor with these bytes, which the caller closes; null where no memory file system exists. */
-export function openInputFile(bytes: Uint8Array, memoryDirectory: string, uid?: number): number | null {
+export function openInputFile(
+  bytes: Uint8Array,
+  memoryDirectory: string,
+  mark: string,
+  uid?: number,
+): number | null {
   if (process.platform !== 'linux') return null;
-  const path = `${memoryDirectory}/grove-${randomBytes(12).toString('hex')}`;
+  const path = `${memoryDirectory}${inputNameOf(mark)}${randomBytes(12).toString('hex')}`;
   let writer: number | null = null;
   let reader: number | null = null;
   try {

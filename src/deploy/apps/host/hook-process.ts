@@ -82,7 +82,7 @@ export class HookProcess {
   #start(options: HookProcessOptions): void {
     const { command, workingDirectory, umask } = this.#run;
     const [program = '', ...words] = command;
-    const input = openInputFile(this.#run.stdin, options.memoryDirectory, options.uid);
+    const input = openInputFile(this.#run.stdin, options.memoryDirectory, options.mark, options.uid);
     // Node has no option for the umask of a child, which inherits ours during the synchronous start.
     const ownUmask = umask === undefined ? null : process.umask(umask);
     try {
