@@ -1,6 +1,6 @@
 /** `node_events`: the event log, which subscribers read from any id on. */
 import type { GroveStore, StoredEvent } from '../ports/store.ts';
-import { assert } from '../protocol/index.ts';
+import { assert, groupedBy } from '../protocol/index.ts';
 import type { Json, RequestActor } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Writer } from './database.ts';
@@ -88,12 +88,20 @@ export function eventsTable(
   };
 }
 
+/** A version's event follows its commit, which a slow disk may hold up. */
+const eventWithinMs = 60_000;
+
 // g[impl store.publishers]
-/** A node that came back to the grove that it left, as after a failed `join --instead`, keeps its publishers. */
+/**
+ * After a takeover or a fork, two versions may have one number. A version's own event is the one from the time when it was stored.
+ * A node that came back to the grove that it left, as after a failed `join --instead`, keeps its publishers.
+ */
 function publishersOf(connection: Writer, damage: DamageReport): GroveStore['publishers'] {
-  const select = connection.prepare<Pick<EventColumns, 'id' | 'actor_json'> & { readonly seq: number }>(
-    `SELECT id, json_extract(data_json, '$.seq') AS seq, actor_json FROM node_events
-     WHERE type = 'grove.payload-applied' AND actor_json IS NOT NULL AND json_valid(data_json)
+  const select = connection.prepare<
+    Pick<EventColumns, 'id' | 'timestamp' | 'actor_json'> & { readonly seq: number }
+  >(
+    `SELECT id, timestamp, json_extract(data_json, '$.seq') AS seq, actor_json FROM node_events
+     WHERE type = 'grove.payload-applied' AND json_valid(data_json)
        AND seq BETWEEN ? AND ?
        AND id > (SELECT coalesce(max(id), '') FROM node_events AS gone WHERE type = 'grove.left' AND NOT EXISTS (
          SELECT 1 FROM node_events AS back
@@ -101,15 +109,20 @@ function publishersOf(connection: Writer, damage: DamageReport): GroveStore['pub
            AND json_extract(back.data_json, '$.grove_id') = json_extract(gone.data_json, '$.grove_id')))
      ORDER BY id`,
   );
-  return (fromSeq, toSeq) =>
-    new Map(
-      damage.readable(
-        'node_events',
-        select.all(fromSeq, toSeq),
-        ({ id }) => id,
-        ({ seq, actor_json }) => [seq, parseJson<RequestActor>(actor_json ?? '', connection.path)] as const,
-      ),
-    );
+  const readActor = ({ actor_json }: Pick<EventColumns, 'actor_json'>) =>
+    actor_json === null ? undefined : parseJson<RequestActor>(actor_json, connection.path);
+  return (fromSeq, toSeq) => {
+    const bySeq = groupedBy(select.all(fromSeq, toSeq), ({ seq }) => seq);
+    return ({ seq, receivedAt }, isSetAside = false) => {
+      const since = (bySeq.get(seq) ?? []).filter(({ timestamp }) => {
+        const laterMs = Date.parse(timestamp) - Date.parse(receivedAt);
+        return laterMs >= 0 && laterMs <= eventWithinMs;
+      });
+      // A version in force was the last to get its number.
+      const own = isSetAside ? since.slice(0, 1) : since.slice(-1);
+      return damage.readable('node_events', own, ({ id }) => id, readActor)[0];
+    };
+  };
 }
 
 function toEvent(row: EventColumns, path: string): StoredEvent {

@@ -16,7 +16,8 @@ export function messagesTable(connection: Connection): MessagesTable {
     'INSERT OR REPLACE INTO grove_messages (hash, seq, message) VALUES (?, ?, ?)',
   );
   const prune = connection.prepare(
-    'DELETE FROM grove_messages WHERE seq NOT IN (SELECT seq FROM grove_versions)',
+    `DELETE FROM grove_messages
+     WHERE seq NOT IN (SELECT seq FROM grove_versions) AND hash NOT IN (SELECT hash FROM grove_set_aside)`,
   );
   return {
     messageOf: (hash) => select.get(hash)?.message ?? null,

@@ -207,7 +207,10 @@ export function eventsAndAudit(store: () => GroveStore): void {
       });
     store().appendEvents([applied(1, 1, 'kim'), applied(2, 2, null), applied(3, 3, 'mia')]);
     const names = (from: number, to: number) =>
-      [...store().publishers(from, to)].map(([seq, { display }]) => [seq, display]);
+      [1, 2, 3].flatMap((seq) => {
+        const actor = store().publishers(from, to)({ seq, receivedAt: event(1).timestamp });
+        return actor === undefined ? [] : [[seq, actor.display]];
+      });
     expect(names(1, 3)).toEqual([
       [1, 'kim'],
       [3, 'mia'],
@@ -220,6 +223,22 @@ export function eventsAndAudit(store: () => GroveStore): void {
     store().appendEvents([event(6, { type: 'grove.left', data }), event(7, { type: 'grove.joined', data })]);
     expect(names(1, 3)).toEqual([[1, 'ana']]);
   });
+
+  // g[verify store.publishers]
+  it.each(['2030-01-01T00:00:00Z', '2030-01-01T00:00:05Z', '2020-01-01T00:00:00Z'])(
+    "tells its own version from another leader's with the same number, which came at %s",
+    (replacedAt) => {
+      const applied = { type: 'grove.payload-applied', data: { seq: 5 } };
+      const [actor, ownAt] = [{ kind: 'ctl', id: 'kim', display: 'kim' }, '2030-01-01T00:00:00Z'];
+      store().appendEvents([
+        event(1, { ...applied, actor, timestamp: ownAt }),
+        event(2, { ...applied, timestamp: replacedAt }),
+      ]);
+      const publisherOf = store().publishers(5, 5);
+      expect(publisherOf({ seq: 5, receivedAt: ownAt }, true)).toEqual(actor);
+      expect(publisherOf({ seq: 5, receivedAt: replacedAt })).toBeUndefined();
+    },
+  );
 
   // g[verify store.events]
   it('refuses a batch whose ids do not ascend, whole', () => {

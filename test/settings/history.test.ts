@@ -1,7 +1,7 @@
 /** Finding an earlier commit in the history of a real leader, and going back to it. */
 import { expect, it } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
-import { groveOf, type OperatedNode, payloadOf } from '../daemon/secret-nodes.ts';
+import { expectToFollow, groveOf, type OperatedNode, payloadOf, restarted } from '../daemon/secret-nodes.ts';
 
 // i[verify settings.revert-trial]
 it('a revert to the beginning of a promoted trial names the promotion before anything else', async () => {
@@ -27,4 +27,48 @@ it('the history shows a long value by its size, and its lines for one param', as
   expect(await shown()).toContain('+ banner = (30 lines, 240 bytes)\n');
   expect(await shown('banner')).toContain('kia ora');
   expect(await leader.run('history')).not.toContain('kia ora');
+});
+
+// i[verify settings.history-of-param]
+it('the history of a param counts its own changes, and says when older ones exist', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const set = (name: string, value: string) => leader.request('/grove/params/set', { name, value });
+  for (const value of ['one', 'two', 'three']) await set('day', value);
+  for (let count = 0; count < 21; count += 1) await set('count', String(count));
+  const all = await leader.run('history', 'day');
+  expect(all.match(/^version/gm)).toHaveLength(3);
+  expect(all).not.toContain('older');
+  const two = await leader.run('history', 'day', '--limit', '2');
+  expect(two.match(/^version/gm)).toHaveLength(2);
+  const [, advice = ''] = /older changes exist: `seedling-ctl (.*)`/.exec(two) ?? [];
+  expect(await leader.run(...advice.split(' '))).toMatch(/^version 2 .*one/s);
+});
+
+// g[verify terms.numbers] g[verify store.publishers] g[verify store.messages]
+it('lost versions keep their numbers, authors and messages to themselves', async () => {
+  const [office, spare] = (await groveOf('spare')) as [OperatedNode, OperatedNode];
+  await office.run('standby', 'add', 'spare');
+  await office.run('set', 'day', 'Sunday');
+  await expectToFollow(office, spare);
+  await spare.close();
+  const { seq } = await office.json('set', 'day', 'Monday', '--message', 'lost');
+  await office.close();
+  const leader = await restarted(spare);
+  await leader.run('take-over');
+  expect(
+    await leader.request('/grove/params/set', { name: 'day', value: 'x', expect_seq: seq }),
+  ).toMatchObject({ ok: false });
+  expect((await leader.attempt('undo')).stderr).toContain(`undo ${seq - 1}`);
+  const former = await restarted(office);
+  await expectToFollow(leader, former);
+  // A new message prunes the old ones.
+  await leader.run('hand-over', 'office');
+  await expect.poll(() => payloadOf(former).leader_fp).toBe(former.fingerprint);
+  await former.run('set', 'day', 'Friday', '--message', 'new');
+  const history: { seq: number; actor: unknown }[] = await former.json('history');
+  expect(history.find((entry) => entry.seq === seq)).toMatchObject({
+    message: 'lost',
+    actor: { kind: 'ctl' },
+  });
+  expect(history.find((entry) => entry.seq === seq + 1_000)).toMatchObject({ actor: null });
 });

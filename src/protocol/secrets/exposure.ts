@@ -2,6 +2,7 @@
  * Which secrets a member could read before it was removed, left a group, or ceased to be the leader or a standby. Sealing them
  * anew does not help: the member may have written the values down.
  */
+import { isNextVersion } from '../leaders/takeover-numbers.ts';
 import { describePlace } from '../levels/level-rules.ts';
 import { levelSecrets } from '../levels/level-secrets.ts';
 import { groupedBy, placeKey } from '../levels/places.ts';
@@ -40,7 +41,7 @@ export function exposuresOf(before: Payload, after: Payload): readonly Exposure[
   const staying = new Set(after.members.map(({ fp }) => fp));
   const removed = before.members.filter(({ fp }) => !staying.has(fp));
   // Unless this node has missed a payload, a secret whose readers are untouched had no removed one.
-  const kept = new Set(after.seq === before.seq + 1 ? levelSecrets(before) : []);
+  const kept = new Set(isNextVersion(before, after) ? levelSecrets(before) : []);
   const touched = secrets.filter(
     (secret) => !kept.has(secret) || secret.for?.some(({ fp }) => !staying.has(fp)),
   );
@@ -106,7 +107,7 @@ function judgeSecrets(
   const earlier = secretsByKey(before);
   // A member's own secret goes to the machine that replaces it, and stays the same sealed text.
   const bySealed = new Map(levelSecrets(before).map((secret) => [secret.value, secret]));
-  const isNext = after.seq === before.seq + 1;
+  const isNext = isNextVersion(before, after);
   // A standby reads every secret. The same issue of grants means that no standby was added and removed.
   const hasSameLeaders = before.leader_fp === after.leader_fp && before.issue === after.issue;
   return secrets.map((secret) => {

@@ -197,9 +197,10 @@ const exceptions: Record<Exception, Tell> = {
   },
   'expect_seq on other content': (story) => {
     const { signature } = story.write(0);
-    story.lead(1, 1);
-    story.write(1, { expects: signature });
-    story.end(1, 'mark-1');
+    story.restore(0, story.held(1));
+    story.publish(0);
+    story.write(0, { expects: signature });
+    story.end(0, 'mark-1');
   },
   'an undone removal': (story) => {
     story.ask(0, { method: 'revoke', removes: 'n2' });

@@ -154,8 +154,9 @@ function* judgeCompareAndSet(
     having.every((version) => buildsOn(version, expected)) &&
     (made?.marks.size ?? 0) <= expected.marks.size + 1;
   if (isNext && isOnExpected) return;
-  const mayHaveReturned =
-    having.every(({ term }) => term !== expected.term) || run.mayBeSignedTwice(expected, ...having);
+  // A takeover leaves 1,000 numbers out, so lower ones return only after a restore.
+  const isCancelled = expected.seq > 1_000 && having.every(({ term }) => term !== expected.term);
+  const mayHaveReturned = isCancelled || run.all('restored').some(({ atMs }) => atMs <= write.atMs);
   yield isNext && mayHaveReturned
     ? stated('expect_seq on other content', write, detail)
     : breach('a compare-and-set built on another version', write, detail);

@@ -12,6 +12,7 @@ import {
   appValues,
   definitionIn,
   groupedBy,
+  isNextSeq,
   paramOfApp,
   payloadView,
   sha256Hex,
@@ -56,7 +57,7 @@ export async function releaseIndex({ store, system, clock }: DeployView): Promis
   if (last?.key === key) return last.index;
   // The newest event may still wait to be written with others.
   system.events.flush();
-  const publishers = store.publishers(0, Number.MAX_SAFE_INTEGER);
+  const publisherOf = store.publishers(0, Number.MAX_SAFE_INTEGER);
   const index = new Map<string, IndexedRelease>();
   const add = (param: string, { since_seq, ...name }: ReleaseName, stored?: IndexedRelease['stored']) => {
     const known = index.get(shortDigest(name.digest));
@@ -80,7 +81,7 @@ export async function releaseIndex({ store, system, clock }: DeployView): Promis
     if (turns.isOver()) await turns.pause();
     const { seq } = head;
     const named = recordedAt.get(seq) ?? [];
-    const hasGap = seq !== previousSeq + 1;
+    const hasGap = !isNextSeq(previousSeq, seq);
     if (!hasGap && appChangesAt(store, seq)?.apps.length === named.length) {
       for (const { app, name } of named) add(paramOfApp(app), name, { seq });
     } else {
@@ -88,9 +89,7 @@ export async function releaseIndex({ store, system, clock }: DeployView): Promis
       if (summary === null) continue;
       const { created_at, message, definitions } = summary;
       // After a gap, a missing version may have published the definition first.
-      const origin = hasGap
-        ? { since_seq: seq }
-        : originOf({ seq, created_at }, message, publishers.get(seq));
+      const origin = hasGap ? { since_seq: seq } : originOf({ seq, created_at }, message, publisherOf(head));
       for (const { param, definition, valueDigest } of definitions)
         add(param, { ...definition, ...origin }, { seq, valueDigest });
     }

@@ -17,6 +17,7 @@ import {
   byPlace,
   describePlace,
   historyVersionsMax,
+  isNextVersion,
   parseTimestamp,
   placeKey,
   placeOf,
@@ -137,7 +138,7 @@ async function undo(call: DeployCaller, current: Payload, seq: number, options: 
     );
   const before = versionOf(node, previous.seq);
   if (!before.ok) return before;
-  const isAfterGap = followsGap(entry, previous);
+  const isAfterGap = !isNextVersion(before.value, after.value);
   const trial = trialOf(entry, isAfterGap);
   if (trial !== undefined) return undoTrial(call, current, trial, options);
   if (isAfterGap) return refuseGap(call.node, current, seq, previous);

@@ -27,6 +27,7 @@ import type { DeployView } from '../../method.ts';
 import {
   appObstacle,
   blamesAny,
+  downFrom,
   failureCauses,
   fetchField,
   type GroveVerdicts,
@@ -37,7 +38,6 @@ import {
   orderedTroubles,
   outcomeOf,
   revertInstead,
-  suspectsMax,
   troubleWords,
 } from '../../rules.ts';
 import { failuresOfAbort, runningTrialSummary, trialSentences } from '../../trials/methods/trial-view.ts';
@@ -477,7 +477,7 @@ function lostOf(scene: Scene, member: JudgedMember, cause: LikelyCause | null): 
 /** When the version was stored that added the member; null when that is too long ago. */
 function invitedMs({ parts, verdicts, effectOf, offsetMs }: Scene, fingerprint: string): number | null {
   const { seq: newest } = verdicts.wanted.newest;
-  for (let seq = newest; seq > Math.max(1, newest - suspectsMax); seq -= 1) {
+  for (const seq of downFrom(effectOf, newest, 1)) {
     const storedMs = effectOf(seq)?.added.has(fingerprint) ? receivedMsOf(parts.store, seq) : null;
     if (storedMs !== null) return storedMs - offsetMs;
   }

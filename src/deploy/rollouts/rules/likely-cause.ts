@@ -32,7 +32,11 @@ export interface VersionEffect {
 }
 
 /** Null for a number that the history does not have. */
-export type EffectOf = (seq: number) => VersionEffect | null;
+export interface EffectOf {
+  (seq: number): VersionEffect | null;
+  /** The number before a version's, which is far below after a takeover. */
+  readonly previousSeq?: (seq: number) => number;
+}
 
 export interface LikelyCause {
   readonly seq: number;
@@ -107,11 +111,14 @@ function causeAt(
 ): LikelyCause | null {
   const effect = seq === undefined ? null : effectOf(seq);
   if (seq === undefined || effect?.canBeUndone() !== true) return null;
-  if (seq <= joinedSeq(evidence) || downFrom(newest.seq, seq).some((later) => effectOf(later)?.added.has(fp)))
+  if (
+    seq <= joinedSeq(evidence) ||
+    downFrom(effectOf, newest.seq, seq).some((later) => effectOf(later)?.added.has(fp))
+  )
     return null;
   const changed = effect.changedFor(fp);
   const isSetAgain = (name: string) =>
-    downFrom(newest.seq, seq).some((later) => effectOf(later)?.changedFor(fp, [name]).length);
+    downFrom(effectOf, newest.seq, seq).some((later) => effectOf(later)?.changedFor(fp, [name]).length);
   return { seq, changed, isReplaced: changed.every(isSetAgain) };
 }
 
@@ -161,7 +168,7 @@ function startOfFailure(
   // A health check notices late, so the member had called the version good. It names only values that no check has passed with.
   const isLate = blaming.some(({ code, params }) => code === 'app-unhealthy' && params !== undefined);
   let found: number | undefined;
-  for (const seq of downFrom(heard.report.seq, isLate ? 0 : (heard.passedSeq ?? 0))) {
+  for (const seq of downFrom(effectOf, heard.report.seq, isLate ? 0 : (heard.passedSeq ?? 0))) {
     if (open.size === 0) break;
     for (const name of effectOf(seq)?.changedFor(fingerprint, [...open]) ?? [])
       if (open.delete(name)) found = seq;
@@ -170,9 +177,9 @@ function startOfFailure(
 }
 
 /** From `newest` down to the number after `floor`, at most `suspectsMax`. */
-export function downFrom(newest: number, floor: number): readonly number[] {
-  return Array.from(
-    { length: Math.min(suspectsMax, Math.max(0, newest - floor)) },
-    (_, index) => newest - index,
-  );
+export function downFrom({ previousSeq }: EffectOf, newest: number, floor: number): readonly number[] {
+  const seqs: number[] = [];
+  for (let seq = newest; seq > floor && seqs.length < suspectsMax; seq = previousSeq?.(seq) ?? seq - 1)
+    seqs.push(seq);
+  return seqs;
 }

@@ -44,7 +44,7 @@ export function revertInstead(
   );
   const ranSeq = Math.max(listedApp(heard?.report, app)?.seq ?? cause.seq, heard?.passedSeq ?? 0);
   let firstBad = cause.seq;
-  for (const seq of names.length === 0 ? [] : downFrom(cause.seq - 1, ranSeq)) {
+  for (const seq of names.length === 0 ? [] : downFrom(effectOf, cause.seq - 1, ranSeq)) {
     const effect = effectOf(seq);
     if (!effect?.changedFor(member.fp, names).length) continue;
     // This member has not run the value, perhaps because it was off. Others may have.
@@ -55,7 +55,7 @@ export function revertInstead(
     names = names.filter((name) => !effect.unsetSecrets().includes(name));
   }
   if (firstBad === cause.seq && rotated.length === 0) return undefined;
-  const since = downFrom(newestSeq, firstBad - 1).flatMap((seq) => effectOf(seq) ?? []);
+  const since = downFrom(effectOf, newestSeq, firstBad - 1).flatMap((seq) => effectOf(seq) ?? []);
   const levels = onlyLevels(since, member.fp, names);
   return { seq: firstBad - 1, names: levels?.length === 0 ? [] : names, levels };
 }
@@ -83,7 +83,7 @@ function isRunElsewhere(
 ): boolean {
   const runsIt = ({ fp, evidence }: JudgedMember) =>
     seq ===
-    downFrom(listedApp(evidence.heard?.report, app)?.seq ?? 0, seq - 1).find(
+    downFrom(effectOf, listedApp(evidence.heard?.report, app)?.seq ?? 0, seq - 1).find(
       (one) => effectOf(one)?.changedFor(fp, names).length,
     );
   return getOrInsert(searched(members), `${seq} ${app} ${names}`, () => members.some(runsIt));
