@@ -7,9 +7,11 @@
  * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members speak in that time.
  */
 import { isAhead } from '../../machines/index.ts';
-import type { GroveStore } from '../../src/ports/index.ts';
-import { declareNote } from '../../src/ports/index.ts';
+import type { GroveStore, NoteChanges } from '../../src/ports/index.ts';
+import { declareNote, rejoinRouteNote } from '../../src/ports/index.ts';
 import { isListed } from '../../src/protocol/index.ts';
+import type { Payload } from '../../src/protocol/types.ts';
+import type { GrovePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import type { Notices } from '../notice-board.ts';
 import { whenStoreFails } from '../store-failure.ts';
@@ -18,6 +20,23 @@ import { rollCallNote } from './roll-call.ts';
 
 /** This leader's database is a copy with this version, and no member has greeted it since. */
 export const copiedSeqNote = declareNote<number | null>('copiedSeq', null);
+
+/** The database is a copy with this version. `isOutdated`: the original has gone on, so it is no move, and keys and tokens have to be suspended. */
+export const copyNote = declareNote<{ readonly seq: number; readonly isOutdated?: true } | null>(
+  'copy',
+  null,
+);
+
+// g[impl leader.copied]
+/** The notes for a verified payload that came from a peer. A healed node also gets its own versions back, and has lost no revocation. */
+export function outdatedCopyNotes(
+  { store, signer }: Pick<GrovePorts, 'store' | 'signer'>,
+  payload: Payload,
+): NoteChanges {
+  const copy = payload.leader_fp === signer.fingerprint ? store.note(copyNote) : null;
+  if (copy === null || payload.seq <= copy.seq || store.note(rejoinRouteNote) != null) return {};
+  return copyNote.of({ ...copy, isOutdated: true });
+}
 
 // g[impl leader.restored-alone] g[impl leader.copied]
 /**

@@ -1,27 +1,48 @@
 /**
- * Notices that a leader's database is a copy, which may lack versions that the members have.
+ * Notices that a node's database is a copy, which may lack versions that the members have.
  *
- * Each start, and a leader's stop, makes the empty file `copy-mark` anew, and notes its time of birth in the database. No program can
+ * Each start and each stop makes the empty file `copy-mark` anew, and notes its time of birth in the database. No program can
  * copy that time. So a database that notes another time has been copied, either into a new directory or over later files. A `mv` within
  * the file system or a `chown` changes nothing. A snapshot of the whole disk goes unnoticed.
+ *
+ * A copy may be a move, which must disturb nobody. So it counts as restored only on evidence: a later version with its own signature,
+ * or files of an app that differ.
  */
+
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
-import { copiedSeqNote } from '../../actors/index.ts';
+import {
+  copiedSeqNote,
+  copyNote,
+  type GroveSystem,
+  rollCallNote,
+  whenStoreFails,
+} from '../../actors/index.ts';
+import { restoreNote } from '../deploy/apps/ports/restore-notes.ts';
+import { markAppsCopied } from '../deploy/apps/store/restored-apps.ts';
+import type { DeployNodeStore } from '../deploy/store/index.ts';
 import { replaceFileDurably } from '../files/index.ts';
-import { declareNote, type GroveStore } from '../ports/index.ts';
-import { createdMs, errorText } from '../protocol/index.ts';
+import type { AuthorisedKeys } from '../operator/index.ts';
+import { declareNote, rejoinRouteNote } from '../ports/index.ts';
+import { createdMs, errorText, formatTimestamp } from '../protocol/index.ts';
 import type { NodeLog } from './log.ts';
 import type { OpenParts } from './open-parts.ts';
+import { noteOf } from './stored-note.ts';
+import { systemClock } from './system-ports.ts';
 
 /** When the file `copy-mark` was made, at the last start with this database. */
 const copyMarkNote = declareNote<string | undefined>('copyMark', undefined);
 
 // g[impl leader.copied]
-export function watchForCopies(dataDir: string, store: GroveStore, log: NodeLog, opened: OpenParts): void {
+export function watchForCopies(
+  dataDir: string,
+  store: DeployNodeStore,
+  log: NodeLog,
+  opened: OpenParts,
+): void {
   const renew = (isStart: boolean) => {
     try {
-      if (isStart || store.membership()?.role === 'leader') noteCopy(dataDir, store);
+      if (isStart || store.membership() !== null) noteCopy(dataDir, store);
     } catch (error) {
       // A node also starts and stops on a full or read-only disk.
       log.info({ detail: errorText(error) }, 'the file copy-mark could not be renewed');
@@ -31,19 +52,84 @@ export function watchForCopies(dataDir: string, store: GroveStore, log: NodeLog,
   opened.add({ close: () => renew(false) });
 }
 
-function noteCopy(dataDir: string, store: GroveStore): void {
+function noteCopy(dataDir: string, store: DeployNodeStore): void {
   const path = join(dataDir, 'copy-mark');
   const [copyMark, inForce] = [store.note(copyMarkNote), store.inForce()];
-  if (inForce !== null && store.membership()?.role === 'leader') {
-    // A database without the note is a copy if its file is younger than its version, whose date has whole seconds.
+  if (inForce !== null) {
+    const { seq, members } = inForce.payload;
+    const isLeader = store.membership()?.role === 'leader';
+    // A leader's database without the note is a copy if its file is younger than its version, whose date has whole seconds.
     const isCopy =
       copyMark === undefined
-        ? statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(inForce.payload) + 1_000
+        ? isLeader && statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(inForce.payload) + 1_000
         : copyMark !== birthOf(path);
-    if (isCopy) store.keepNotes(copiedSeqNote.of(inForce.payload.seq));
+    if (isCopy && isLeader) store.keepNotes(copiedSeqNote.of(seq));
+    if (isRevived(store, seq)) {
+      if (store.note(copyNote) !== null) store.keepNotes(copyNote.of(null));
+    } else if (isCopy && members.length > 1) {
+      store.keepNotes(copyNote.of({ ...store.note(copyNote), seq }));
+      markAppsCopied(store, formatTimestamp(systemClock.now()), seq);
+    }
   }
   replaceFileDurably(path, new Uint8Array(), 0o600);
   store.keepNotes(copyMarkNote.of(birthOf(path)));
+}
+
+/** Whether a restore, a healing or a repair has set the database back. Each of them sees to keys and apps itself. */
+function isRevived(store: DeployNodeStore, seq: number): boolean {
+  const restore = store.note(restoreNote);
+  const isRestored =
+    restore?.seq === seq && restore.greeting === undefined && restore.copiedApps === undefined;
+  return isRestored || store.note(rejoinRouteNote) != null || store.repaired?.lostSeq != null;
+}
+
+const lookMs = 1_000;
+
+// g[impl leader.copied]
+/** Does to an outdated copy what a restore does. The note outlives a crash, so each start looks too. */
+export function suspendOutdatedCopy(
+  { events }: GroveSystem,
+  store: DeployNodeStore,
+  keys: AuthorisedKeys,
+  log: NodeLog,
+) {
+  const suspend = (isFork: boolean) => {
+    const copy = store.note(copyNote);
+    if (copy === null || !(copy.isOutdated || isFork)) return;
+    const payload = store.inForce()?.payload;
+    const isLeader = store.membership()?.role === 'leader';
+    if (payload === undefined || !(copy.isOutdated || (isLeader && payload.seq > copy.seq))) return;
+    keys.suspend();
+    store.enrolments.withdrawRestored(formatTimestamp(systemClock.now()));
+    const awaited = payload.members.filter(({ fp }) => fp !== payload.leader_fp);
+    const counts = Object.fromEntries(awaited.map(({ fp }) => [fp, -1]));
+    const rollCall = rollCallNote.of({ after: 'restore', seq: payload.seq, counts, isHoldingOver: true });
+    store.keepNotes({ ...copyNote.of(null), ...(isLeader && rollCall) });
+    log.warn(
+      {},
+      'this data directory is an outdated copy: its tokens have ended, and its keys wait for `keys confirm`',
+    );
+  };
+  const look = (isFork: boolean) =>
+    whenStoreFails(
+      () => suspend(isFork),
+      (detail) => log.warn({ detail }, 'the keys and tokens of an outdated copy could not be suspended'),
+    );
+  look(false);
+  // Only a start finds a copy, so other nodes need not watch.
+  if (noteOf(store, copyNote) === null) return { close: () => {} };
+  const subscription = events.subscribe(null, (delivery) => {
+    if (delivery.kind === 'event') look(delivery.event.type === 'grove.fork-detected');
+    return true;
+  });
+  // A replaced version that a member hands over causes no event.
+  const timer = setInterval(() => look(false), lookMs).unref();
+  return {
+    close: () => {
+      clearInterval(timer);
+      subscription.close();
+    },
+  };
 }
 
 /** Some file systems know only the time of the last change. */

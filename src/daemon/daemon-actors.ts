@@ -25,7 +25,7 @@ import { apart } from './library/apart.ts';
 import type { WarnProgram } from './library/warn-program.ts';
 import type { NodeLog } from './log.ts';
 import { type NotifyOptions, notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
-import { openSecrets } from './problems/open-secrets.ts';
+import { OpenSecrets } from './problems/open-secrets.ts';
 import { foreignTokenProblems, provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
 import type { SystemApps } from './system-apps.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
@@ -65,6 +65,7 @@ export function daemonActors(
   const ofForeignToken = foreignTokenProblems(join, store);
   const { supervisor } = system;
   const disks = new DiskWatch(parts.dataDir, store);
+  const openSecrets = new OpenSecrets(store, system.reportFacts);
   return {
     definitions: {
       logic: definitionsActor({ definitions, systemApps, node: served, supervisor, clock, log }),
@@ -75,7 +76,10 @@ export function daemonActors(
       logic: helper !== undefined && watchActor(systemApps.dpkg, clock, system.reportFacts),
       problems: () => systemApps.dpkg.problems(),
     },
-    openSecrets: { logic: false, problems: () => openSecrets(store) },
+    openSecrets: {
+      logic: watchActor(openSecrets, clock, system.reportFacts),
+      problems: () => openSecrets.problems(),
+    },
     revokedListed: {
       logic: false,
       problems: () => {

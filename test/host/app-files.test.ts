@@ -1,7 +1,16 @@
 /** Files of apps on real file systems: mount points, access lists, full disks and changes by others. */
 
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../src/daemon/system-ports.ts';
@@ -232,6 +241,7 @@ it.runIf(mayMount)(
   async () => {
     const { actions, request } = open();
     const directory = temporaryDirectory();
+    chmodSync(directory, 0o755);
     await bindDirectory(join(directory, 'card'), join(directory, 'boot'), likeFat);
     writeFileSync(join(directory, 'boot/old'), 'text');
     const write = (name: string, mode: string) => {
@@ -268,3 +278,61 @@ it.runIf(mayMount)(
     expect([read('config.txt'), read('firmware/wifi/blob')]).toEqual(['one', 'two']);
   },
 );
+
+// i[verify app.open-secret]
+describe.runIf(mayMount)('a file with a secret', () => {
+  const service = 65_534;
+  const rightsOf = (path: string) => [statSync(path).mode & 0o777, statSync(path).uid];
+
+  async function written() {
+    const { actions, request } = open();
+    const directory = temporaryDirectory();
+    chmodSync(directory, 0o777);
+    const target = join(directory, 'conf');
+    const write = (known: AppFileRow | null, door = 'sesame') =>
+      renderFile(actions, { ...request(target, '{{door}}', known), values: { door }, secretNames: ['door'] });
+    writeFileSync(target, '', { mode: 0o640 });
+    chownSync(target, service, service);
+    const first = await write(null);
+    const replace = () => {
+      rmSync(target);
+      writeFileSync(target, 'of the package');
+      chmodSync(target, 0o644);
+    };
+    return { directory, target, write, replace, known: first.ok ? first.result.file : null };
+  }
+
+  it.each(['replaced', 'deleted'])('gets its mode and owner back after it was %s', async (how) => {
+    const { target, write, replace, known } = await written();
+    if (how === 'replaced') replace();
+    else rmSync(target);
+    await write(known);
+    expect([readFileSync(target, 'utf8'), ...rightsOf(target)]).toEqual(['sesame', 0o640, service]);
+  });
+
+  it('keeps the mode that somebody has given it', async () => {
+    const { target, write, known } = await written();
+    chmodSync(target, 0o644);
+    await write(known, 'another');
+    expect(rightsOf(target)).toEqual([0o644, service]);
+  });
+
+  it('is not repaired by a node that may not give it back to its owner', async () => {
+    const { target, write, replace, known } = await written();
+    replace();
+    process.seteuid?.(1);
+    const outcome = await write(known).finally(() => process.seteuid?.(0));
+    expect(outcome).toMatchObject({
+      failure: { kind: 'mode', message: expect.stringMatching(/mode.*group/) },
+    });
+    expect(readFileSync(target, 'utf8')).toBe('of the package');
+  });
+
+  it('may be open while a directory above shuts other users out', async () => {
+    const { directory, write, replace } = await written();
+    replace();
+    expect(await write(null)).toMatchObject({ failure: { kind: 'mode' } });
+    chmodSync(directory, 0o750);
+    expect(await write(null)).toMatchObject({ ok: true });
+  });
+});

@@ -1,4 +1,5 @@
 /** Serves operators and new machines on the endpoint: their keys, the methods, and the feeds of the page. */
+
 import { whenStoreFails } from '../../../actors/index.ts';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
@@ -16,6 +17,7 @@ import {
 } from '../../operator/index.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { debugState } from '../control/debug-state.ts';
+import { suspendOutdatedCopy } from '../copy-mark.ts';
 import type { DefinitionsDirectory, DefinitionsOutcome } from '../definitions-directory.ts';
 import type { NodeLog } from '../log.ts';
 import { methods } from '../methods/index.ts';
@@ -63,6 +65,7 @@ export function openOperators(options: OperatorOptions, parts: OperatorParts, op
   const { endpoint, signer } = network;
   const { system, transport, apps } = running;
   const keys = opened.add(openKeys(dataDir, store, log));
+  opened.add(suspendOutdatedCopy(system, store, keys, log));
   const feeds = offerFeeds(
     () => ({ dataDir, log, endpoint, system, served, operators: server, uptimeSeconds }),
     broadcaster,

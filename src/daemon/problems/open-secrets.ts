@@ -1,5 +1,5 @@
 /** Files with a secret that every user can read. An earlier release wrote them, or somebody has opened them since. */
-import { isOpen, modeInSeal, readMadeFrom } from '../../deploy/apps/index.ts';
+import { isOpen, isShutOff, modeInSeal, readMadeFrom } from '../../deploy/apps/index.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
@@ -7,19 +7,53 @@ import { problemOf } from '../../protocol/index.ts';
 const filesMax = 10;
 
 // i[impl app.open-secret]
-/** By the node's records, so that a report touches no file. A definition that names an open mode has chosen it. */
-export function openSecrets({ apps }: DeployNodeStore): readonly Problem[] {
-  const open = (apps.appsCount() === 0 ? [] : apps.apps()).flatMap(
-    ({ definition: { name, params, render } }) => {
-      if (!params.some(({ secret }) => secret)) return [];
-      const meant = render.filter(({ mode }) => mode === null || !isOpen(Number.parseInt(mode, 8)));
-      return (meant.length === 0 ? [] : apps.files(name))
-        .filter(
-          ({ seal, madeFrom }) =>
-            readMadeFrom(madeFrom).secretNames.length > 0 && isOpen(modeInSeal(seal) ?? 0),
-        )
-        .flatMap(({ target }) => (meant.some((one) => one.target === target) ? { app: name, target } : []));
-    },
-  );
-  return open.slice(0, filesMax).map((file) => problemOf('secret-readable', file));
+/** A directory above such a file may shut other users out. A report must touch no file, so the directories are looked at in the background. */
+export class OpenSecrets {
+  readonly #store: DeployNodeStore;
+  readonly #changed: () => void;
+  /** By the target of each file with an open mode. Undefined before the first look. */
+  #isReadable = new Map<string, boolean | undefined>();
+  readonly #looking = new Set<string>();
+
+  constructor(store: DeployNodeStore, changed: () => void) {
+    this.#store = store;
+    this.#changed = changed;
+  }
+
+  problems(): readonly Problem[] {
+    const open = openFiles(this.#store);
+    this.#isReadable = new Map(open.map(({ target }) => [target, this.#isReadable.get(target)]));
+    if ([...this.#isReadable.values()].includes(undefined)) this.look();
+    const readable = open.filter(({ target }) => this.#isReadable.get(target));
+    return readable.slice(0, filesMax).map((file) => problemOf('secret-readable', file));
+  }
+
+  /** Tells of a change later, through `changed`. */
+  look(): false {
+    for (const target of this.#isReadable.keys()) if (!this.#looking.has(target)) void this.#lookAt(target);
+    return false;
+  }
+
+  async #lookAt(target: string): Promise<void> {
+    this.#looking.add(target);
+    const isReadable = !(await isShutOff(target));
+    this.#looking.delete(target);
+    const wasReadable = this.#isReadable.get(target) ?? false;
+    this.#isReadable.set(target, isReadable);
+    if (isReadable !== wasReadable) this.#changed();
+  }
+}
+
+/** By the node's records. A definition that names an open mode has chosen it. */
+function openFiles({ apps }: DeployNodeStore) {
+  return (apps.appsCount() === 0 ? [] : apps.apps()).flatMap(({ definition: { name, params, render } }) => {
+    if (!params.some(({ secret }) => secret)) return [];
+    const meant = render.filter(({ mode }) => mode === null || !isOpen(Number.parseInt(mode, 8)));
+    return (meant.length === 0 ? [] : apps.files(name))
+      .filter(
+        ({ seal, madeFrom }) =>
+          readMadeFrom(madeFrom).secretNames.length > 0 && isOpen(modeInSeal(seal) ?? 0),
+      )
+      .flatMap(({ target }) => (meant.some((one) => one.target === target) ? { app: name, target } : []));
+  });
 }

@@ -43,7 +43,7 @@ export { openAppChanges, openLedger, readIfThere } from './host/journal-director
 export { KeptFiles, markOf } from './host/kept-files.ts';
 export { killLeftovers, runsCommand, signalQuietly } from './host/leftover-processes.ts';
 export { proxyVariables } from './host/proxy-variables.ts';
-export { comparedTexts, readMadeFrom } from './host/render-file.ts';
+export { comparedTexts, isShutOff, readMadeFrom } from './host/render-file.ts';
 export { isOpen, ownFiles, type TargetFiles, type WantedFile } from './host/replace-file.ts';
 export { pathsOf, sharesAmong, waitForShares } from './host/shares.ts';
 export { systemCalls } from './host/system-calls.ts';

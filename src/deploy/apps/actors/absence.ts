@@ -25,17 +25,33 @@ const greetingMs = 10_000;
 /** The time-out for the version that the greeting announced, which may cross a slow line. */
 const versionMs = 5 * 60_000;
 
+/** Whether the machine may have run newer values of the app than the database has. */
+export function mayBeOutdated(store: GroveStore, { restored, definition }: AppRow): boolean {
+  return restored !== undefined || store.note(restoreNote)?.copiedApps?.includes(definition.name) === true;
+}
+
+// g[impl restore.copied]
+/** After a comparison. In a copied database, an app whose files differ counts as restored. One whose files match has only moved. */
+export function judgeCopiedApp(store: DeployPorts['store'], row: AppRow, isDifferent: boolean): void {
+  const { name } = row.definition;
+  const copy = store.note(restoreNote);
+  if (!copy?.copiedApps?.includes(name) || (!isDifferent && copy.greeting === undefined)) return;
+  if (isDifferent && row.restored === undefined)
+    store.apps.changeSafety(name, { phase: row.phase, restored: { seq: copy.seq, isOutdated: false } });
+  store.keepNotes(restoreNote.of({ ...copy, copiedApps: copy.copiedApps.filter((app) => app !== name) }));
+}
+
 // g[impl restore.waits]
 /** Whether a restored app runs nothing until a peer greets the node, or until an operator starts the app. */
 export function awaitsPeer(store: GroveStore, row: AppRow): boolean {
-  if (row.restored === undefined || row.definition.confirm?.link) return false;
+  if (!mayBeOutdated(store, row) || row.definition.confirm?.link) return false;
   const restore = awaitedRestore(store, row);
   return restore !== null && restore.greeting === undefined;
 }
 
 /** Ends the wait of a restored app for good, because its start may take several runs and an undo. */
 export function noteStarted(store: GroveStore, row: AppRow): void {
-  const restore = row.restored && awaitedRestore(store, row);
+  const restore = mayBeOutdated(store, row) ? awaitedRestore(store, row) : null;
   if (restore != null)
     store.keepNotes(
       restoreNote.of({ ...restore, startedApps: [...(restore.startedApps ?? []), row.definition.name] }),

@@ -1,6 +1,6 @@
 /** Compares contents, whether they are bytes in memory or the hashes of blocks. */
 
-import type { AppContent } from '../../ports.ts';
+import type { AppContent, FileRights } from '../../ports.ts';
 import { blockBytes } from '../../rules.ts';
 import { contentDigest } from '../rules/index.ts';
 
@@ -26,6 +26,19 @@ export function differenceOfCopy(
 export function modeInSeal(seal: string | undefined): number | undefined {
   const mode = seal?.split(' ')[4];
   return mode === undefined ? undefined : Number(mode) & 0o7777;
+}
+
+/** Null for a seal that records no file. */
+export function rightsInSeal(seal = ''): Required<FileRights> | null {
+  const [mode, uid, gid] = seal.split(' ').slice(4).map(Number);
+  return mode === undefined || uid === undefined || gid === undefined
+    ? null
+    : { mode: mode & 0o7777, uid, gid };
+}
+
+/** Whether two seals have the same inode, size and time of the last write. */
+export function isSameWrite(one: string, other: string): boolean {
+  return one.split(' ', 3).join() === other.split(' ', 3).join();
 }
 
 /** For the ledger. A file of up to one block has the same digest in both forms. */

@@ -16,7 +16,12 @@ interface Restore {
   readonly hasRecord?: true;
   /** The apps that an operator has started without waiting for a peer. */
   readonly startedApps?: readonly string[];
+  /** The database is no backup, but a copy. These apps wait as restored ones do, until their files tell whether the node has only moved. */
+  readonly copiedApps?: readonly string[];
 }
+
+/** Begins the record of a file in a restored or copied database. */
+export const restoredMark = 'restored ';
 
 /** When the node was restored from a backup, RFC 3339 UTC. Cleared by the first retry or restart request after that. */
 export const restoredAtNote = declareNote<string | null>('restoredAt', null);

@@ -13,7 +13,7 @@ import { holdApps } from '../../../store/healing/restore-state.ts';
 import type { DeployNodeStore } from '../../store/index.ts';
 import type { RecordedApp } from '../ports/recorded-app.ts';
 import { lostAppsNote, unconfirmedAppsNote } from '../ports/recorded-app.ts';
-import { restoredAtNote, restoreNote } from '../ports/restore-notes.ts';
+import { restoredAtNote, restoredMark, restoreNote } from '../ports/restore-notes.ts';
 import { afterRestore, isRunFor } from '../rules/index.ts';
 import { restoreApps, unconfirmedIn } from './heal-apps.ts';
 import { appsIn, recordedApps } from './recorded-apps.ts';
@@ -32,6 +32,18 @@ export function markAppsRestored(store: DeployNodeStore, at: string): readonly s
   const apps = rows.flatMap(({ installed, definition }) => (installed ? [definition.name] : []));
   for (const app of apps) store.apps.setPendingRun(app, 'run');
   return apps;
+}
+
+// g[impl restore.copied]
+/** Unlike a restore, this makes no app run, because the node may only have moved. */
+export function markAppsCopied(store: DeployNodeStore, at: string, seq: number): void {
+  const copiedApps = store.apps.apps().map(({ definition }) => definition.name);
+  store.keepNotes(restoreNote.of({ at, seq, copiedApps }));
+  // The owner in the seal of a file with secrets may be that of another machine.
+  for (const app of copiedApps)
+    for (const file of store.apps.files(app))
+      if (file.madeFrom.includes('\n'))
+        store.apps.saveFile(app, { ...file, madeFrom: restoredMark + file.madeFrom });
 }
 
 // g[impl window.restored-in-place]
