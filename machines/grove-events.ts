@@ -29,6 +29,8 @@ interface GroveEventShapes {
   'grove.restart-asked': { seq: number; app: string };
   /** The leader asked this node to end the hold of an app. */
   'grove.resume-asked': { seq: number; app: string };
+  /** The program around this node refused the values of a config. Its reason may quote a value, so only the log has it. */
+  'grove.config-refused': { app: string; params: readonly string[] };
   /** A leader restored from a backup learned of newer payloads of its own. */
   'grove.leader-state-recovered': { seq: number };
   /** Another member leads the grove. `set_aside`: payloads that were in force here and that the grove went on without. */
@@ -74,6 +76,7 @@ export const groveEventTypes: readonly GroveEvent['type'][] = [
   'grove.retry-asked',
   'grove.restart-asked',
   'grove.resume-asked',
+  'grove.config-refused',
   'grove.leader-state-recovered',
   'grove.leader-replaced',
   'grove.joined',

@@ -39,9 +39,12 @@ function troubleOf(event: GroveEvent | DeployEvent): Trouble | null {
     case 'OperationFinished': {
       const { app, kind, outcome, detail } = event;
       if (outcome === 'succeeded') return null;
+      const run = kind === 'install' ? kind : 'a change';
       const how = outcome === 'failed' ? 'failed' : 'was interrupted';
-      return warning(`${kind} of the app ${app} ${how}${detail === null ? '' : `: ${detail}`}`);
+      return warning(`${run} of the app ${app} ${how}${detail === null ? '' : `: ${detail}`}`);
     }
+    case 'AppProbationFailed':
+      return warning(`the app ${event.app} failed its probation: ${event.reason}`);
     case 'AppUnhealthy':
       return warning(`the app ${event.app} is unhealthy: ${event.reason}`);
     case 'grove.app-unhealthy':

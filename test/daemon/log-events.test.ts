@@ -22,6 +22,7 @@ function levelOf(type: string, data: { readonly [key: string]: Json }): string {
 it.each([
   ['OperationFinished', { outcome: 'succeeded' }, 'info'],
   ['OperationFinished', { outcome: 'failed' }, 'warn'],
+  ['AppProbationFailed', {}, 'warn'],
   ['OperationFinished', { outcome: 'interrupted' }, 'warn'],
   ['grove.param-deferred', { reason: 'operation_in_progress' }, 'info'],
   ['grove.param-deferred', { reason: 'incompatible: is no address' }, 'warn'],

@@ -30,7 +30,7 @@ onLinux('a failed app is a readable warning in the journal', async () => {
   const watch = await node.follow('');
   await watch.event(({ outcome }) => outcome === 'failed', 'the failure of the app');
   const warning = () => lines().find((line) => line.startsWith('<4>') && line.includes('shop'));
-  await expect.poll(warning).toMatch(/^<4>on_change of the app shop failed: .* exit_code=1 /);
+  await expect.poll(warning).toMatch(/^<4>a change of the app shop failed: .* exit_code=1 /);
   expect(lines().filter((line) => !/^<[346]>[^{]/.test(line))).toEqual([]);
 });
 

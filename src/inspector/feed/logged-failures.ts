@@ -2,6 +2,7 @@
 import type { Json } from '../../protocol/types.ts';
 
 const failureTypes: ReadonlySet<string> = new Set([
+  'AppProbationFailed',
   'AppRolledBack',
   'AppUnhealthy',
   'grove.app-unhealthy',
@@ -18,10 +19,12 @@ type Fields = { readonly [name: string]: Json | undefined };
 
 export function isLoggedFailure(type: string, data: Fields): boolean {
   if (type === 'OperationFinished') return data.outcome !== 'succeeded';
-  return failureTypes.has(type) || isMisfit(type, data);
+  return failureTypes.has(type) || refusedValue(type, data) !== null;
 }
 
-/** An app refuses a value for its kind or pattern. The other reasons of this event are waits. */
-export function isMisfit(type: unknown, { reason }: Fields): boolean {
-  return type === 'grove.param-deferred' && String(reason).startsWith('incompatible:');
+/** Which value a program refuses, or an app for its kind or pattern. Null for any other event, such as a value that only waits. */
+export function refusedValue(type: unknown, { app, app_param, params, reason }: Fields): string | null {
+  if (type === 'grove.config-refused') return `${[params].flat().join(', ')} of ${app}: see the log`;
+  const isMisfit = type === 'grove.param-deferred' && String(reason).startsWith('incompatible:');
+  return isMisfit ? `${app_param} of ${app}: ${reason}` : null;
 }

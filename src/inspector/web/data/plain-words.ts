@@ -33,6 +33,7 @@ const sentences: { readonly [type: string]: string } = {
   'grove.retry-asked': 'The leader asked this node to try again what it undid or failed',
   'grove.resume-asked': 'The leader asked this node to end the hold of {app}',
   'grove.restart-asked': 'The leader asked this node to restart {app}',
+  'grove.config-refused': 'The program {app} refuses the values of {params}',
   'grove.leader-state-recovered': 'The leader found its own newer version {seq} and goes on from there',
   'grove.leader-replaced': '{leader_fp} leads the grove instead of {old_leader_fp} (version {seq})',
   'grove.joined': 'Joined the grove of {leader_fp} at version {seq}',
@@ -48,6 +49,7 @@ const sentences: { readonly [type: string]: string } = {
   AppRegistered: 'The app {app} was created',
   AppChanged: 'The app {app} has another definition',
   AppConfirmed: '{app}: the change was confirmed',
+  AppProbationFailed: '{app} failed its probation: {reason}',
   AppRolledBack: '{app}: the change was undone: {reason}',
   AppUnhealthy: 'The app {app} is unhealthy: {reason}',
   AppHealthy: 'The app {app} is healthy again',
@@ -70,10 +72,14 @@ export function eventWords({ type, data }: EventRecord): string {
     return `Trial ${wordOf(data.trial)} ${step}${typeof data.reason === 'string' ? `: ${data.reason}` : ''}`;
   const filled = sentences[type]?.replace(/\{(\w+)\}/g, (_mark, name: string) => {
     const value = data[name];
+    // `on_change` is the kind of every change, also of one that runs no such command.
+    if (name === 'kind' && value === 'on_change') return 'a change';
+    if (Array.isArray(value)) return value.map(wordOf).join(', ');
     if (!name.endsWith('fp')) return wordOf(value);
     return typeof value === 'string' ? nameOf(value) : 'a node';
   });
-  if (filled !== undefined) return filled;
+  if (filled !== undefined)
+    return data.outcome === 'failed' && data.detail ? `${filled}: ${data.detail}` : filled;
   const fields = Object.entries(data).map(([name, value]) => `${name} ${wordOf(value)}`);
   return `${type} ${fields.join(', ')}`;
 }

@@ -36,7 +36,8 @@ export function causeOf({ event, transitions }: StepTaken): string {
 
 function eventWords({ type, error_class, reason, refusal }: ShownEvent, sender: string): string {
   if (type.startsWith('xstate.error.')) return `${sender} failed (${error_class}): see the log`;
-  const why = type === 'abort' || /\.(?:refused|rejected)$/.test(type) ? codeOf(reason ?? refusal) : null;
+  const why =
+    type === 'abort' || /\.(?:refused|rejected)$|^run\.failed$/.test(type) ? codeOf(reason ?? refusal) : null;
   return why === null ? type : `${type} (${why})`;
 }
 
