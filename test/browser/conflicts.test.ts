@@ -1,9 +1,9 @@
 /** A dialog publishes on the version that its content came from, and its result is one message. */
-import type { Locator, Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { Daemon } from '../processes/support.ts';
 import { seriousFindings } from './axe.ts';
 import { goTo } from './browser.ts';
+import { button, outcomeOf } from './dialog-parts.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
@@ -187,16 +187,6 @@ it('shows a revocation with its notes as one message until it is dismissed, and 
   await button(page, 'Dismiss this message').click();
   await page.locator('.notice').waitFor({ state: 'detached' });
 });
-
-/** In the open dialog, if there is one. */
-function button(page: Page, name: string): Locator {
-  return page.locator('dialog, body:not(:has(dialog))').getByRole('button', { name, exact: true });
-}
-
-/** The refusal in the dialog, or the message after it. */
-function outcomeOf(page: Page): Promise<string | null> {
-  return page.locator('dialog .refusal, .notice').first().textContent();
-}
 
 async function valueIn(leader: Daemon, name: string): Promise<string> {
   return ((await leader.ask('grove', 'param', 'get', name)) as { value: string }).value;

@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import type { NextSteps } from '../../../protocol/index.ts';
 import type { GroveStanding, SharedTrouble } from '../../contract.ts';
-import { can, standingQuery } from '../data/node.ts';
+import { can, canUndo, standingQuery } from '../data/node.ts';
 import { leaderVerdict } from '../data/verdict.ts';
 import { revertTarget, revertTitle, type UndoTarget } from '../grove/dialog-state.ts';
 import { CategoryBar, Counts } from '../parts/counts.tsx';
@@ -126,7 +126,7 @@ function Trouble({ trouble, others }: { readonly trouble: SharedTrouble; readonl
 }
 
 export function Undo({ target, text = 'Undo' }: { readonly target: UndoTarget; readonly text?: string }) {
-  if (!can('/grove/undo')) return null;
+  if (!canUndo(target.seq)) return null;
   return (
     <Opens dialog={{ kind: 'undo', target }}>
       <Icon name="undo" /> {text}

@@ -61,6 +61,14 @@ export function can(method: MethodName): boolean {
   return about.value?.methods.includes(method) ?? false;
 }
 
+/** Taking back a change of groups needs the role `admin`. */
+export function canUndo(seq: number): boolean {
+  if (!can('/grove/undo')) return false;
+  if (can('/grove/groups/add')) return true;
+  const [entry] = query('/grove/history', { limit: 1, before_seq: seq + 1 }).value.value ?? [];
+  return entry?.changes.every(({ change }) => !change.startsWith('group-')) === true;
+}
+
 export async function loadAbout(): Promise<boolean> {
   const answer = await askAbout();
   batch(() => {
@@ -88,8 +96,13 @@ export function labelOf(fingerprint: string): string | null {
   const named = standing.value.named.find((member) => member.fingerprint === fingerprint);
   if (named !== undefined) return named.label;
   if (membersQuery.value.value === null) return null;
-  const isFormer = (member: Member) => member.fingerprint === fingerprint;
-  return labels.value.get(fingerprint) ?? formerQuery.value.value?.find(isFormer)?.label ?? null;
+  return labels.value.get(fingerprint) ?? formerLabelOf(fingerprint);
+}
+
+/** The last label of a revoked member. */
+export function formerLabelOf(fingerprint: string): string | null {
+  const former = formerQuery.value.value?.find((member) => member.fingerprint === fingerprint);
+  return labels.value.has(fingerprint) ? null : (former?.label ?? null);
 }
 
 const labels = computed(() => new Map(members.value.map(({ fingerprint, label }) => [fingerprint, label])));
@@ -103,6 +116,12 @@ export function nameOf(fingerprint: string): string {
 /** Whether a value of the grove does not fit this app of the node, which then runs with an earlier one. */
 export function refusesValue(app: string): boolean {
   return mappingsQuery.value.value?.some((one) => one.app === app && one.state === 'incompatible') ?? false;
+}
+
+/** Whether this app of the node is unhealthy, or retries a run that failed. */
+export function isFailing(app: string): boolean {
+  const known = appsQuery.value.value?.find((one) => one.app === app);
+  return known?.health === 'unhealthy' || known?.state === 'retrying';
 }
 
 /** Whether this member may take over when the leader is lost. */

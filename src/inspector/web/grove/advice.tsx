@@ -7,7 +7,7 @@ import type { JSX } from 'preact';
 import type { Action } from '../../../protocol/index.ts';
 import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
-import { can, isHandedOver, standing } from '../data/node.ts';
+import { can, canUndo, isHandedOver, standing } from '../data/node.ts';
 import { Opens } from '../parts/opens.tsx';
 import { sentence, WithCommands } from '../parts/sentence.tsx';
 import { type OpenDialog, revertTarget, revertTitle } from './dialog-state.ts';
@@ -96,7 +96,10 @@ const controls: { readonly [command: string]: MakeControl } = {
     args.includes('NAME')
       ? link('the history', 'history')
       : open(revertTitle(revertTarget(args)), '/grove/revert', { kind: 'revert', ...revertTarget(args) }),
-  undo: ([seq]) => open(`Undo version ${seq}`, '/grove/undo', { kind: 'undo', target: { seq: Number(seq) } }),
+  undo: ([seq]) =>
+    canUndo(Number(seq))
+      ? open(`Undo version ${seq}`, '/grove/undo', { kind: 'undo', target: { seq: Number(seq) } })
+      : null,
   'grove dismiss': ([hash = '']) =>
     confirm(
       'Dismiss',

@@ -5,6 +5,7 @@
 import type { Signal } from '@preact/signals';
 import type { HistoryChange } from '../../contract.ts';
 import type { Basis, Since } from '../data/changes.ts';
+import type { Member } from '../data/node.ts';
 import { forLevel, type Level, levelKey } from '../params/values.ts';
 import { decidedOn } from './dialog-state.ts';
 import { authorOf } from './history-words.ts';
@@ -37,10 +38,12 @@ export function placesIn(changes: readonly HistoryChange[]): readonly Place[] {
 export function changesOf(places: readonly Place[], { versions, missing }: Since): string | null {
   const keyOf = (place: Place) => `${place.name} ${levelKey(place)}`;
   const [names, keys] = [new Set(places.map(({ name }) => name)), new Set(places.map(keyOf))];
+  // A trial has the number of its first version. Once it has ended, its values are gone or have a version of their own.
+  const ended = new Set(versions.flatMap(({ changes }) => changes.flatMap(endedTrial)));
   const newest = new Map<string, string>();
   for (const entry of versions.toReversed())
     for (const change of entry.changes)
-      if ('name' in change && names.has(change.name))
+      if ('name' in change && names.has(change.name) && !(change.tried && ended.has(entry.seq)))
         newest.set(keyOf(change), `${change.name}${forLevel(change)} ${stateOf(change)}, ${authorOf(entry)}`);
   const overwritten = [...newest].filter(([key]) => keys.has(key)).map(([, text]) => text);
   const named = overwritten.length > 0 ? overwritten : [...newest.values()];
@@ -52,7 +55,27 @@ export function changesOf(places: readonly Place[], { versions, missing }: Since
   return parts.length === 0 ? null : parts.join('; ');
 }
 
-function stateOf({ change, new_value: value }: Extract<HistoryChange, { readonly name: string }>): string {
+function endedTrial(line: HistoryChange): readonly number[] {
+  const hasEnded = line.change === 'trial-promoted' || line.change === 'trial-aborted';
+  return hasEnded && line.made_way !== 'displaced' ? [line.trial] : [];
+}
+
+/** Names the newest rename or revocation of a member; null without one. */
+export function changeOfMember({ fingerprint, label }: Member, { versions }: Since): string | null {
+  for (const entry of versions) {
+    const own = entry.changes
+      .filter((line) => 'label' in line)
+      .filter((line) => line.fingerprint === fingerprint);
+    const added = own.find(({ change }) => change === 'member-added');
+    const state = added === undefined ? 'was revoked' : `is called ${added.label} now`;
+    if (own.some(({ change }) => change.startsWith('member-')))
+      return `${label} ${state}, ${authorOf(entry)}`;
+  }
+  return null;
+}
+
+function stateOf({ change, new_value: value, tried }: Extract<HistoryChange, { name: string }>): string {
+  if (tried) return 'is on trial';
   if (change === 'param-unset') return 'was unset';
   const isUnshown = value === null || value.length > shownCharactersMax || value.includes('\n');
   return isUnshown ? 'has another value now' : `is “${value}” now`;

@@ -3,6 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import type { MethodName, RequestOf, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
+import type { Basis } from '../data/changes.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { useBasis } from './basis.ts';
@@ -20,6 +21,8 @@ interface ChangeDialogProps<Name extends MethodName> {
   readonly disabled?: boolean;
   /** False for requests that publish nothing, or that have to work whatever was published meanwhile. */
   readonly expects?: boolean;
+  /** Describes the changes of others that the request would overwrite. */
+  readonly changed?: Basis['changed'];
   /** The notice that the page shows after the request succeeded. `seq`: the version that has the change. */
   readonly said: (seq: number, result: ResultOf<Name>) => string;
   readonly done?: (() => void) | undefined;
@@ -32,14 +35,15 @@ export function ChangeDialog<Name extends MethodName>({
   done,
   children,
   expects = true,
+  changed,
   ...props
 }: ChangeDialogProps<Name>) {
-  const basis = useBasis();
+  const { basis, cameFirst } = useBasis();
   return (
     <Dialog title={title}>
       <ActionForm
         {...props}
-        {...(expects ? basis : {})}
+        {...(expects && { basis: { ...basis, changed: changed ?? basis.changed }, cameFirst })}
         params={props.params ?? (() => ({}) as RequestOf<Name>)}
         cancel={closeDialog}
         done={(result) => {

@@ -1,6 +1,7 @@
 /** Founding, leaving, renaming, and a member's address. */
 import { useState } from 'preact/hooks';
 import { about, type Member, status } from '../data/node.ts';
+import { changeOfMember } from '../grove/basis.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Tick } from '../parts/tick.tsx';
@@ -72,6 +73,7 @@ export function RenameDialog({ member }: { readonly member: Member }) {
       method="/grove/rename"
       params={() => ({ fingerprint: member.fingerprint, label: label.trim(), ...replacement.params })}
       submit="Rename"
+      changed={(since) => changeOfMember(member, since)}
       said={(seq) => `${member.label} is called ${label.trim()}, as of version ${seq}.`}
     >
       <LabelField value={label} change={setLabel} replacement={replacement} />

@@ -11,6 +11,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
 import { MemberPicker } from './member-picker.tsx';
+import { SealOthers, sealedOthers } from './other-values.tsx';
 import {
   announce,
   isIncomplete,
@@ -35,6 +36,8 @@ import {
 } from './values.ts';
 
 type SetAnswer = ResultOf<'/grove/params/set'>;
+/** Fingerprints; null for every member. */
+type Readers = readonly string[] | null;
 
 /** Without a name the dialog asks for one. */
 export function SetDialog({
@@ -46,7 +49,7 @@ export function SetDialog({
 }) {
   const draft = useDraft(
     `set ${given} ${levelKey(level)}`,
-    { ...typedOf(given, level), options: plainPublish },
+    { ...typedOf(given, level), options: plainPublish, readers: undefined as Readers | undefined },
     withoutSecret,
   );
   const { typed } = draft;
@@ -56,23 +59,23 @@ export function SetDialog({
   const isForAll = typed.level.group === undefined && typed.level.member === undefined;
   const hasReaders = isSecret(typed) && isForAll;
   // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has by then.
-  const [chosen, setReaders] = useState<readonly string[] | null>();
+  const chosen = typed.readers;
+  const setReaders = (next: Readers) => change({ readers: next });
   const presentReaders = readersOf(valueOn(name, {}));
   // In a grove with groups, the operator has to choose the readers of a new secret.
   const mustChoose = !valuesNamed(name).some(isSecret) && (groupsQuery.value.value ?? []).length > 0;
   const readers = chosen === undefined ? (mustChoose ? [] : presentReaders) : chosen;
   const chosenReaders =
     chosen === undefined || !hasReaders ? {} : chosen === null ? { for_all: true } : { for: chosen };
+  const place = { name, ...levelParams(typed.level) };
+  const own = { ...place, ...kindField(typed), value: typed.value, ...chosenReaders };
+  const others = sealedOthers(typed);
   return (
     <Dialog title={given === '' ? 'Set a param' : `Change ${given}`}>
       <ActionForm
-        method="/grove/params/set"
+        method={others.length === 0 ? '/grove/params/set' : '/grove/params/apply'}
         params={() => ({
-          name,
-          ...kindField(typed),
-          value: typed.value,
-          ...levelParams(typed.level),
-          ...chosenReaders,
+          ...(others.length === 0 ? own : { set: [own, ...others], dry_run: false }),
           ...optionParams(options),
         })}
         disabled={
@@ -91,10 +94,9 @@ export function SetDialog({
           <NameField
             label="Name"
             typed={typed}
-            change={(next) => {
-              change(next);
-              if (readersOf(valueOn(next.name, {})) !== null) setReaders(undefined);
-            }}
+            change={(next) =>
+              change({ ...next, readers: readersOf(valueOn(next.name, {})) === null ? chosen : undefined })
+            }
           />
         )}
         <ValueField label="Value" typed={typed} change={change} />
@@ -105,6 +107,7 @@ export function SetDialog({
         )}
         <LevelField level={typed.level} change={(next) => change(moved(typed, typed.name, next))} />
         {isForAll && <Overridden name={name} />}
+        <SealOthers typed={typed} change={change} />
         <div class="field-row">
           <Field
             label="Kind"
@@ -143,8 +146,7 @@ export function SetDialog({
 
 const readerChoices = ['every member', 'some members'] as const;
 
-/** Null where every member can read the secret. */
-function readersOf(value: Value | undefined): readonly string[] | null {
+function readersOf(value: Value | undefined): Readers {
   return value?.for_all === false ? (value.readers ?? []) : null;
 }
 

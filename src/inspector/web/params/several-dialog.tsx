@@ -6,6 +6,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Tick } from '../parts/tick.tsx';
+import { SealOthers, sealedOthers } from './other-values.tsx';
 import {
   announce,
   isIncomplete,
@@ -98,6 +99,7 @@ function RowFields({ row, number, isRequired, change }: RowFieldsProps) {
       {!isUnset && (
         <ValueField label={`Value ${number}`} typed={row} change={change} isRequired={isRequired} />
       )}
+      {!isUnset && <SealOthers typed={row} change={change} />}
       {(valueOn(name, level) !== undefined || isUnset) && (
         <Tick
           text={`Unset ${name || `param ${number}`}`}
@@ -114,7 +116,7 @@ function changesOf(rows: readonly Row[]) {
   return {
     set: rows
       .filter(({ isUnset }) => !isUnset)
-      .map((row) => ({ ...placeOf(row), ...kindField(row), value: row.value })),
+      .flatMap((row) => [{ ...placeOf(row), ...kindField(row), value: row.value }, ...sealedOthers(row)]),
     unset: rows.filter(({ isUnset }) => isUnset).map(placeOf),
   };
 }

@@ -5,6 +5,7 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { closeDialog } from '../grove/dialog-state.ts';
+import { InDialog } from './control-words.ts';
 import { Icon } from './icon.tsx';
 
 interface DialogProps {
@@ -46,7 +47,9 @@ export function Dialog({ title, children }: DialogProps) {
             <Icon name="close" />
           </button>
         </header>
-        <div class="dialog-content">{children}</div>
+        <div class="dialog-content">
+          <InDialog.Provider value>{children}</InDialog.Provider>
+        </div>
       </div>
     </dialog>
   );

@@ -1,4 +1,6 @@
 /** The node's messages as the page shows them: they begin in lower case, as on the command line, and quote commands in backticks. */
+import { useContext } from 'preact/hooks';
+import { InDialog, withControls } from './control-words.ts';
 
 // w[impl view.names]
 /** Ends a message with a full stop. Its first word may be a name, such as `db-password`, and so keeps its case. */
@@ -31,9 +33,8 @@ export function Sentence({ text }: { readonly text: string }) {
   return <WithCommands text={sentence(text)} />;
 }
 
-/** Renders the text unchanged, and its commands as code. */
+/** Renders the text, and its commands as code. */
 export function WithCommands({ text }: { readonly text: string }) {
-  return (
-    <>{splitCommands(text).map((part, index) => (index % 2 === 0 ? part : <code key={part}>{part}</code>))}</>
-  );
+  const parts = splitCommands(useContext(InDialog) ? withControls(text) : text);
+  return <>{parts.map((part, index) => (index % 2 === 0 ? part : <code key={part}>{part}</code>))}</>;
 }

@@ -1,0 +1,32 @@
+/** The node advises options of the command line. In a dialog, the names of the page's controls take their place. */
+import { createContext } from 'preact';
+
+export const InDialog = createContext(false);
+
+const controls: { readonly [option: string]: string } = {
+  '--accept-rollback': '“Accept a grove with a lower version…”',
+  '--although-removed': '“Take over although this node was revoked”',
+  '--flatten': '“Flatten”',
+  '--for': '“Readable by”',
+  '--for-all (in a file: for_all, and --accept new-reader)': '“every member” in “Set a param…”',
+  '--for-all': '“every member”',
+  '--groups': '“Put back the lists of the groups too”',
+  '--instead': '“Join another grove instead…”',
+  '--kind password': '“Make it a secret”',
+  '--kind text': '“Publish as plain text”',
+  '--on': '“Who gets it”',
+  'add --plain': 'set it as plain text in “Set a param…” first',
+  '--recovery-key FILE': 'the recovery key',
+  '--replace': '“Revoke…”',
+  'add --secret': 'set it as a secret in “Set a param…” first',
+  '--try-on': '“Try first on…”',
+};
+
+/** Whole commands and quoted values are matched too, so that the options in them stay. */
+const advised =
+  /“[^”]*”|"[^"]*"|`[a-z][^`]*`|(?:add|use) (--plain|--secret) [\w-]+(?: once)?|(?<!\S)`?(--for-all \(.*?\)|--(?:kind|recovery-key) \w+|--[a-z-]+)`?/g;
+
+export function withControls(text: string): string {
+  const unlifted = text.replace(/With `--accept [a-z-]+`,/g, 'If you go on,');
+  return unlifted.replace(advised, (found, ofFile, option) => controls[option ?? `add ${ofFile}`] ?? found);
+}
