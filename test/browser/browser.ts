@@ -16,7 +16,7 @@ export interface PageOptions {
 
 export interface Browser {
   /** The node's page, opened with its token. Errors of the page end up in `complaints`. */
-  open(daemon: Daemon, options?: PageOptions): Promise<Page>;
+  open(daemon: Pick<Daemon, 'dataDir'>, options?: PageOptions): Promise<Page>;
   /** Any other page that this address leads to. */
   openAt(address: string, options?: PageOptions): Promise<Page>;
   readonly complaints: readonly string[];
@@ -114,7 +114,7 @@ export function browserOf(process: Chromium): Browser {
 }
 
 /** With the token. The node writes it before its ready line. */
-export function pageAddress(daemon: Daemon): string {
+export function pageAddress(daemon: Pick<Daemon, 'dataDir'>): string {
   return readFileSync(join(daemon.dataDir, 'inspector.url'), 'utf8').trim();
 }
 

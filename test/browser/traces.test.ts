@@ -147,6 +147,13 @@ describe('the page over a trace', () => {
       await page.locator('[data-chart="applier"]').waitFor();
       await expect.poll(() => page.locator('.moment').textContent()).toBe(moment);
       await page.getByRole('button', { name: 'Resume', exact: true }).waitFor();
+
+      await page
+        .getByLabel('Trace file')
+        .setInputFiles({ name: 'other.jsonl', mimeType: 'text/plain', buffer: Buffer.from(trace) });
+      await page.locator('.source-name', { hasText: 'other.jsonl' }).waitFor();
+      await page.reload();
+      await page.getByText('The reload closed other.jsonl: open it again.').waitFor();
     } finally {
       // A page that still loads a font would complain of the closed server.
       await browser.closePages();

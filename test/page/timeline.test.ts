@@ -66,14 +66,35 @@ describe('a timeline', () => {
   // w[verify view.live]
   it('knows the state of an actor at every stored moment', () => {
     const timeline = grown();
-    expect([0, 1, 3, 5].map((n) => timeline.valueAt('p', n))).toEqual([
+    expect([0, 1, 3, 5].map((n) => timeline.statesAt(n).get('p')?.value)).toEqual([
       'greeting',
       'linked',
       'linked',
       'closed',
     ]);
-    expect(timeline.valueAt('s', 2)).toBe('outside');
+    expect(timeline.statesAt(2).get('s')?.value).toBe('outside');
     expect(timeline.stepsOf('p', 5, 8).map(({ n }) => n)).toEqual([5, 1]);
+  });
+
+  it('shows no later actor or state at an earlier moment, and infers nothing across a gap', () => {
+    const timeline = new Timeline('test', true);
+    const later = { ...peer, id: 'later' };
+    const records = [
+      event(1, null, 's', 'tick'),
+      { kind: 'gap', at: 2 },
+      event(3, null, 's', 'tick'),
+      step(4, 's', 'leading'),
+      { kind: 'started', at: 5, actor: later },
+    ] as const;
+    const running = [{ ...supervisor, value: 'leading' }, { ...peer, value: 'linked' }, later];
+    timeline.setActors(running, { records, actors: [] });
+    const shown = (n: number) => [...timeline.statesAt(n)].map(([id, { value }]) => `${id} ${value}`);
+    expect([0, 2, 3, 4].map(shown)).toEqual([
+      [],
+      ['s not recorded', 'p linked'],
+      ['s leading', 'p linked'],
+      ['s leading', 'p linked', 'later greeting'],
+    ]);
   });
 
   it('keeps a bounded number of entries, and forgets ended actors without entries', () => {
@@ -84,6 +105,7 @@ describe('a timeline', () => {
     expect(timeline.entries.length).toBeLessThanOrEqual(2_100);
     expect([...timeline.actors.keys()]).toEqual(['s']);
     expect(timeline.entries.at(-1)?.n).toBe(3_000);
+    expect(timeline.statesAt(2_999).get('s')?.value).toBe('outside');
   });
 
   it('tells what was lost', () => {
@@ -346,7 +368,10 @@ describe('a trace', () => {
     ].join('\n');
     const { timeline, nodes, lines, skipped } = readTrace(text, 'a', machines);
     expect({ nodes, lines, skipped }).toEqual({ nodes: ['n0', 'n1'], lines: 5, skipped: 0 });
-    expect(timeline.valueAt('n0/supervisor', timeline.lastN())).toEqual({ member: 'following', disk: '' });
+    expect(timeline.statesAt(timeline.lastN()).get('n0/supervisor')?.value).toEqual({
+      member: 'following',
+      disk: '',
+    });
     const model = new SequenceRows(timeline, openFilter);
     model.update();
     expect(model.rows.map(({ from, to, label }) => `${from} → ${to}: ${label}`)).toEqual([
@@ -430,7 +455,9 @@ describe('a trace', () => {
       ['node', null],
       ['node/applier', 'applier'],
     ]);
-    expect(timeline.valueAt('3/supervisor/peer.q1', timeline.lastN())).toEqual({ linked: 'steady' });
+    expect(timeline.statesAt(timeline.lastN()).get('3/supervisor/peer.q1')?.value).toEqual({
+      linked: 'steady',
+    });
     expect(timeline.contextAt('node/applier', timeline.lastN())).toEqual({ a: 1 });
   });
 });

@@ -37,13 +37,15 @@ export interface AppRun {
 }
 
 /** What was run for an app, newest first, each run followed by its checks. */
-export function appRuns({ operations }: ShownApp): readonly AppRun[] {
-  return operations.slice(0, runsShown).flatMap((run) => {
+export function appRuns(app: ShownApp): readonly AppRun[] {
+  const hasOnChange = 'on_change' in app && app.on_change !== null;
+  return app.operations.slice(0, runsShown).flatMap((run) => {
     const { state, detail, checks = [], own_output: output = run.output } = run;
+    const step = shownStep(run) === 'on_change' && !hasOnChange ? 'change' : shownStep(run);
     const what =
       run.reason === 'prepare'
         ? 'prepare'
-        : `${shownStep(run)} (${run.reason}${run.seq === null ? '' : `, version ${run.seq}`})`;
+        : `${step} (${run.reason}${run.seq === null ? '' : `, version ${run.seq}`})`;
     const code = run.exit_code === null ? '' : `, exit code ${run.exit_code}`;
     const isOfCheck =
       state === 'failed' && checks.some((check) => check.state === 'failed' && check.output === output);

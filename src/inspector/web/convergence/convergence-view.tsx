@@ -29,8 +29,8 @@ export function ConvergenceView() {
         </p>
         {list.length === 0 ? (
           <p class="empty">
-            No publish was seen since this node started. Change a param on the leader and watch it reach the
-            members.
+            No publish was seen since this page was opened. Change a param on the leader and watch it reach
+            the members.
           </p>
         ) : (
           <Plot list={list} nodes={nodes} own={own} />

@@ -5,7 +5,7 @@ import { type Timeline, type TimelineActor, valueText } from '../data/timeline.t
 import { serverNow } from '../parts/time.tsx';
 import { actorTitle } from './actor-names.ts';
 import { toneTitles } from './meanings.ts';
-import { actorsAtCursor, selectedActor, showActor, toneOfActor, useTimeline } from './selection.ts';
+import { actorsAtCursor, cursor, selectedActor, showActor, toneOfActor, useTimeline } from './selection.ts';
 
 /** Actors younger than this are hidden, because short-lived ones would make the tree flicker. */
 const settledMs = 700;
@@ -23,9 +23,10 @@ export function ActorTree() {
   const all = (children.get(null) ?? []).toSorted((a, b) => naturalOrder(a.name, b.name));
   const wanted = nodeFilter.value.toLowerCase();
   const roots = all.filter(({ name }) => name.toLowerCase().includes(wanted)).slice(0, rootsMax);
+  const liveTitle = cursor.value === null ? 'Running actors' : 'Recorded at that moment';
   return (
     <nav class="actors" aria-label="Actors">
-      <h2>{timeline.isLive ? 'Running actors' : 'Actors of the trace'}</h2>
+      <h2>{timeline.isLive ? liveTitle : 'Actors of the trace'}</h2>
       {!timeline.isLive && all.length > 8 && (
         <input
           type="search"
@@ -38,7 +39,7 @@ export function ActorTree() {
         />
       )}
       {all.length === 0 ? (
-        <p class="empty">Waiting for the node…</p>
+        <p class="empty">{cursor.value === null ? 'Waiting for the node…' : 'No state was recorded.'}</p>
       ) : (
         <ul class="tree">
           {roots.map((actor) => (

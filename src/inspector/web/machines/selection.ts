@@ -5,9 +5,9 @@ import type { StateValue } from '../../contract.ts';
 import { addressOf, route } from '../app/route.ts';
 import { charts } from '../data/charts.ts';
 import { liveTimeline } from '../data/live.ts';
-import { refusesValue } from '../data/node.ts';
-import type { Timeline, TimelineActor } from '../data/timeline.ts';
-import { baseName } from './actor-names.ts';
+import { isFailing, refusesValue } from '../data/node.ts';
+import { notRecorded, type Timeline, type TimelineActor } from '../data/timeline.ts';
+import { appOf, baseName } from './actor-names.ts';
 import { type Tone, toneOf } from './meanings.ts';
 import { openFilter } from './sequence-model.ts';
 
@@ -75,19 +75,22 @@ export function showMachine(machine: string): void {
 /** A name that outlasts a restart of the node and a new link: `supervisor`, `app.till`, `app.till.health`, `peer.3fa81c07`. */
 function addressNameOf(shown: Timeline, actor: TimelineActor): string {
   if (!shown.isLive) return actor.id;
-  const parent = shown.actors.get(actor.parent ?? '')?.name ?? '';
-  if (parent.startsWith('app.')) return `${parent}.${actor.name}`;
+  const parent = shown.actors.get(actor.parent ?? '');
+  if (parent && appOf(shown, parent.id) !== null) return `${addressNameOf(shown, parent)}.${actor.name}`;
   return actor.peer === null ? actor.name : `${baseName(actor.name)}.${actor.peer.fingerprint.slice(0, 8)}`;
 }
 
-/** Keeps `selectedActor` at the newest actor with the address's name, until the returned function is called. */
+/** Keeps `selectedActor` at the actor that has the address's name at the cursor, or else at the newest, until the returned function is called. */
 export function followAddress(): () => void {
   return effect(() => {
     const shown = timeline.value;
     const wanted = wantedActor.value;
+    const isNamed = (actor: TimelineActor) => addressNameOf(shown, actor) === wanted;
     const find = (): void => {
-      const named = [...shown.actors.values()].filter((actor) => addressNameOf(shown, actor) === wanted);
-      selectedActor.value = (named.findLast(({ ended }) => ended === null) ?? named.at(-1))?.id ?? null;
+      const all = [...shown.actors.values()];
+      const named = (shown.isLive ? actorsAtCursor(shown) : all).filter(isNamed);
+      const actor = named.findLast(({ ended }) => ended === null) ?? named.at(-1) ?? all.findLast(isNamed);
+      selectedActor.value = actor?.id ?? null;
     };
     find();
     return wanted === null ? undefined : shown.onChange(find);
@@ -118,11 +121,14 @@ export function cursorN(): number {
   return cursor.value ?? timeline.value.lastN();
 }
 
-/** The actors with their states at the cursor. In a trace, one that has not started yet has no state. */
+/** The actors of the cursor's moment, with their states. In a trace, one that has not started yet has no state. */
 export function actorsAtCursor(shown: Timeline): readonly TimelineActor[] {
   const actors = [...shown.actors.values()];
   if (shown.isLive && cursor.value === null) return actors;
-  if (shown.isLive) return actors.map((one) => ({ ...one, value: shown.valueAt(one.id, cursorN()) }));
+  if (shown.isLive) {
+    const states = shown.statesAt(cursorN());
+    return actors.flatMap((one) => (states.has(one.id) ? { ...one, ...states.get(one.id), since: 0 } : []));
+  }
   // One pass for all, because a trace has thousands of actors.
   const values = new Map<string, StateValue>();
   for (const { record } of shown.entries.slice(0, shown.indexOf(cursorN()) + 1))
@@ -140,10 +146,14 @@ export function actorsAtCursor(shown: Timeline): readonly TimelineActor[] {
   });
 }
 
-/** A value that an app refuses changes none of its states, so the node is asked for those. */
-export function toneOfActor({ name, machine }: TimelineActor, value: StateValue | null): Tone {
-  const isPresentApp = machine === 'app' && timeline.value.isLive && cursor.value === null;
-  return isPresentApp && refusesValue(name.slice('app.'.length)) ? 'bad' : toneOf(value);
+/** A refused value, a retried run and a failing health check change no state of an app, so the node is asked. It cannot tell for an earlier moment. */
+export function toneOfActor({ name, machine }: TimelineActor, value: StateValue | null): Tone | 'unknown' {
+  if (value === notRecorded) return 'unknown';
+  const app = name.slice('app.'.length);
+  const isTroubled = machine === 'app' && timeline.value.isLive && (refusesValue(app) || isFailing(app));
+  if (!isTroubled) return toneOf(value);
+  if (cursor.value === null) return 'bad';
+  return toneOf(value) === 'good' ? 'unknown' : toneOf(value);
 }
 
 /** Draws the component again after the timeline or the cursor changed, at most every so many milliseconds. */

@@ -17,7 +17,14 @@ export const isDropping = signal(false);
 
 /** Names the open trace in the tab's storage. */
 let shownKey = '';
+/** The name of the open trace's file; null for the trace of the server. */
+let shownFile: string | null = null;
+const fileKey = 'grove-trace-file';
+/** A page cannot read a file again after a reload, and most traces are too large for the tab's storage. */
+const lostFile = signal(sessionStorage.getItem(fileKey));
 addEventListener('pagehide', () => {
+  if (timeline.value.isLive || shownFile === null) sessionStorage.removeItem(fileKey);
+  else sessionStorage.setItem(fileKey, shownFile);
   if (!timeline.value.isLive) sessionStorage.setItem(shownKey, JSON.stringify(cursor.value));
 });
 
@@ -42,7 +49,8 @@ export async function openTraceFile(file: File): Promise<void> {
   await openTrace(text, file.name);
 }
 
-async function openTrace(text: string, title: string): Promise<void> {
+async function openTrace(text: string, file: string | null): Promise<void> {
+  const title = file ?? 'trace';
   await loadCharts();
   const read = readTrace(text, title, charts.value);
   if (read.lines === read.skipped) {
@@ -61,6 +69,8 @@ async function openTrace(text: string, title: string): Promise<void> {
   const moment = kept === null ? subject?.n : (JSON.parse(kept) as number | null);
   if (moment != null) lookAt(moment);
   shownKey = key;
+  shownFile = file;
+  if (file !== null) lostFile.value = null;
   const skipped = read.skipped === 0 ? '' : ` ${read.skipped} lines were not understood.`;
   notify(`${title}: ${read.lines - read.skipped} events of ${read.nodes.length} nodes.${skipped}`);
 }
@@ -70,7 +80,7 @@ export function useServedTrace(): void {
   useEffect(() => {
     if (about.value?.mode !== 'trace') return;
     void fetchText('/api/trace').then((answer) => {
-      if (answer.ok) void openTrace(answer.value, 'trace');
+      if (answer.ok) void openTrace(answer.value, null);
       else notify(sentence(answer.refusal.message), 'bad');
     });
   }, []);
@@ -81,6 +91,11 @@ export function TraceTools() {
   const shown = timeline.value;
   return (
     <div class="source">
+      {lostFile.value !== null && (
+        <span class="warning" role="alert">
+          The reload closed {lostFile.value}: open it again. This is another run.
+        </span>
+      )}
       <span class="source-name">{shown.isLive ? 'This node, live' : shown.title}</span>
       {!shown.isLive && about.value?.mode === 'node' && (
         <button type="button" onClick={() => openTimeline(liveTimeline)}>
