@@ -102,12 +102,12 @@ async function serve(root, dataDir) {
     { name: `port-${number}`, kind: 'text', value: '80' },
   ]);
   const founder = await start();
-  await founder.control.execute({ type: 'init', label: 'office' }, actor);
+  await founder.served.execute({ type: 'init', label: 'office' }, actor);
   for (const change of [
     { kind: 'enrol', newcomers },
     { kind: 'settings', set: [...set, { name: 'greeting', kind: 'text', value: 'hello' }] },
   ])
-    valueIn(await founder.control.execute({ type: 'change', change, accept: ['holding'] }, actor));
+    valueIn(await founder.served.execute({ type: 'change', change, accept: ['holding'] }, actor));
   const { grove_id: groveId, current_seq: seq, payload_hash: hash } = founder.control.status();
   await founder.close();
 

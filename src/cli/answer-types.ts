@@ -3,9 +3,8 @@
 import type { AnswerOf } from '../daemon/methods/index.ts';
 import type { ValueSource } from '../operator/index.ts';
 
+export type { RolloutAnswer, TrialAnswer } from '../deploy/rollouts/wait/wait-types.ts';
 export type GroveStatusAnswer = AnswerOf<'/grove/status'>;
-export type RolloutAnswer = AnswerOf<'/grove/rollout'>;
-export type TrialAnswer = NonNullable<AnswerOf<'/grove/trial'>['trial']>;
 export type PublishedAnswer = AnswerOf<'/grove/params/apply'>;
 
 /** The level of a value. Without `group` and `member` it is the grove. */

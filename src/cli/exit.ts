@@ -1,4 +1,5 @@
 /** How a command ends: the exit codes, and the one error that carries one. */
+import type { WaitFailure } from '../deploy/rollouts/wait/wait-types.ts';
 import type { Json, Refusal } from '../protocol/types.ts';
 
 export const exitCodes = {
@@ -58,6 +59,16 @@ export function isRefusal(
 /** For a refusal that the command line finds before the node could. */
 export function refusedError({ reason: { code, message, details } }: { readonly reason: Refusal }): CtlError {
   return new CtlError(exitCodes.refused, code, message, { details });
+}
+
+const exitCodesOfWait: { readonly [code: string]: ExitCode } = {
+  awaits_window: exitCodes.awaitsWindow,
+  not_found: exitCodes.refused,
+  requirements_invalid: exitCodes.refused,
+};
+
+export function waitError({ code, message, details }: WaitFailure): CtlError {
+  return new CtlError(exitCodesOfWait[code] ?? exitCodes.unfollowed, code, message, { details });
 }
 
 /** Resolves with the exit code 6 of `work` as its error, and with null if it succeeds. Any other error is thrown. */

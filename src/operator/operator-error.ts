@@ -5,15 +5,18 @@
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { closeCodes, printable } from '../protocol/index.ts';
 
-export type OperatorFailure =
-  | 'unreachable'
-  | 'unauthorized'
-  | 'wrong_fingerprint'
-  | 'unknown_host'
-  | 'local_files'
-  | 'lost'
-  | 'node_too_old'
-  | 'bad_answer';
+export const operatorFailures = [
+  'unreachable',
+  'unauthorized',
+  'wrong_fingerprint',
+  'unknown_host',
+  'local_files',
+  'lost',
+  'node_too_old',
+  'bad_answer',
+] as const;
+
+export type OperatorFailure = (typeof operatorFailures)[number];
 
 export class OperatorError extends Error {
   readonly failure: OperatorFailure;

@@ -42,7 +42,7 @@ export async function runMethod(
 const schemaOf = memoized((entry: Entry) => entry.params());
 
 /** `within` names the request in a refusal. */
-export function parseParams<Schema extends z.ZodType>(
+function parseParams<Schema extends z.ZodType>(
   entry: Entry<Schema>,
   params: unknown,
   within: string,

@@ -142,7 +142,7 @@ async function execute(
   const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
   try {
     for (const command of commands) {
-      const outcome = await node.control.execute(command, actor);
+      const outcome = await node.served.execute(command, actor);
       if (!outcome.ok) throw new Error(outcome.reason.message);
     }
     return node.control.status() as Status;

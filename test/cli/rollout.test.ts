@@ -428,9 +428,11 @@ function skipPauses() {
   const [realNow, realTimeout] = [performance.now.bind(performance), setTimeout];
   const clock = vi
     .spyOn(performance, 'now')
-    .mockImplementation(() => (isCalledBy(/cli\/\w+\/\w+-watch\.ts/) ? pauses.totalMs : realNow()));
+    .mockImplementation(() =>
+      isCalledBy(/rollouts\/wait\/|cli\/\w+\/\w+-watch\.ts/) ? pauses.totalMs : realNow(),
+    );
   const timers = vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms = 0, ...rest) => {
-    if (!isCalledBy(/cli\/polling\.ts/)) return realTimeout(callback, ms, ...rest);
+    if (!isCalledBy(/operator\/pause\.ts/)) return realTimeout(callback, ms, ...rest);
     pauses.count += 1;
     pauses.totalMs += ms;
     pauses.longestMs = Math.max(pauses.longestMs, ms);

@@ -302,7 +302,7 @@ describe('a member that passes an enrolment on', () => {
     await office.run('invite', site.fingerprint, 'site');
     const actor = { kind: 'ctl', id: 'test', display: 'test' };
     await soon(async () => {
-      await site.control.execute({ type: 'join', invite: token.invite }, actor);
+      await site.served.execute({ type: 'join', invite: token.invite }, actor);
       expect(stateOf(site)).toBe('following');
     });
     await site.run('leave');

@@ -30,7 +30,7 @@ it('a refusal lists the guards of the request and of the publisher, and each --a
   };
   const actor = { kind: 'program', id: 'test', display: 'test' };
   const codesWith = async (...accept: string[]) => {
-    const answer = await leader.settings.apply({ ...request, accept }, actor);
+    const answer = await leader.request('/grove/params/apply', { ...request, accept }, actor);
     return answer.ok ? 'published' : guardsOf(answer.reason).map(({ code }) => code);
   };
   expect(await codesWith()).toEqual(['stand-in', 'new-reader']);

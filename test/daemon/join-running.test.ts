@@ -4,7 +4,6 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { preparingJoins } from '../../src/daemon/control/prepare-joins.ts';
 import { DefaultListening } from '../../src/daemon/default-listening.ts';
 import type { AskingNode } from '../../src/daemon/enrol-node.ts';
-import type { NodeControl } from '../../src/daemon/library/checked-control.ts';
 import { startNode } from '../../src/daemon/node.ts';
 import { refuse } from '../../src/operator/index.ts';
 import {
@@ -94,7 +93,7 @@ describe('a node without the setting listen', () => {
         },
         { ...({} as AskingNode), listening: new DefaultListening(dataDir, node.endpoint) },
       );
-      function join(succeeds: boolean): ReturnType<NodeControl['execute']> {
+      function join(succeeds: boolean): ReturnType<typeof node.served.execute> {
         answers.push(succeeds);
         return execute(
           { type: 'join', invite: inviteAt('192.0.2.7:7891') },

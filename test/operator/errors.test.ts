@@ -30,8 +30,7 @@ describe('docs/reference/errors.md', () => {
       'cli/commands/apply.ts',
       'cli/apply/take-turns.ts',
       'cli/apply/unconfirmed.ts',
-      'cli/trials/trial-watch.ts',
-      'cli/rollouts/window-wait.ts',
+      'deploy/rollouts/wait/wait-failures.ts',
       'cli/program.ts',
       'cli/answer-types.ts',
       'cli/connect.ts',
@@ -43,7 +42,7 @@ describe('docs/reference/errors.md', () => {
       .map((name) => readFileSync(new URL(`../../src/${name}`, import.meta.url), 'utf8'))
       .join('\n');
     const used = source.matchAll(
-      /new (?:OperatorError|CtlError)\(\s*(?:exitCodes\.(?:refused|usage|unreachable|unfollowed|differs|awaitsWindow),\s*)?'([a-z_]+)'/g,
+      /(?:new (?:OperatorError|CtlError)\(\s*(?:exitCodes\.\w+,\s*)?|\{\s*code: )'([a-z_]+)'/g,
     );
     const added = [...used].map((match) => match[1] ?? '').filter((code) => code !== 'requirements_invalid');
     expect([...new Set(added)].sort()).toEqual(codesIn(section('Errors of the command line')));

@@ -132,7 +132,11 @@ it('commands and methods take the names that files take', async () => {
   await leader.run('set', 'kiosk_title', 'my_title');
   await leader.run('unset', 'TZ');
   expect(valuesOn(leader)).toEqual({ 'kiosk-title': 'my_title' });
-  await leader.settings.set({ name: 'kiosk_title', value: 'new' }, { kind: 'test', id: 'a', display: 'a' });
+  await leader.request(
+    '/grove/params/set',
+    { name: 'kiosk_title', value: 'new' },
+    { kind: 'test', id: 'a', display: 'a' },
+  );
   expect(valuesOn(leader)).toEqual({ 'kiosk-title': 'new' });
   await leader.run('revert', '2', 'KIOSK_TITLE');
   expect(await leader.run('get', 'kiosk_title')).toBe('old\n');

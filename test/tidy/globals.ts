@@ -28,6 +28,8 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/files/name-look-up.ts': ['environment'],
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
+  // Runs in a command or a program, and never among the actors.
+  'src/deploy/rollouts/wait/': ['clock', 'timers'],
   'src/deploy/apps/host/': ['timers'],
   'src/deploy/apps/definitions/': ['timers'],
   'src/simulation/program/': ['clock', 'timers', 'environment', 'console'],

@@ -31,7 +31,7 @@ export async function createNode({ system, index, directory, settings }) {
   let events;
 
   const execute = async (command) => {
-    const outcome = await node.control.execute(command, actor);
+    const outcome = await node.served.execute(command, actor);
     if (!outcome.ok) throw new Error(`${command.type}: ${outcome.reason.message}`);
     return outcome.value;
   };

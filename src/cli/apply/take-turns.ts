@@ -3,7 +3,7 @@ import type { TrialAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { type PublishOptions, waveIn } from '../publish-options.ts';
-import { awaitTrial } from '../trials/trial-watch.ts';
+import { watchTrial } from '../rollouts/rollout-watch.ts';
 
 /** The most attempts of one `apply`. Each concurrent change or trial that comes first costs an attempt. */
 const turnsMax = 16;
@@ -42,7 +42,7 @@ async function awaitTurn(
   if (!seenWaiting.has(id)) context.output.note(`waiting for the end of trial ${id}`);
   const isOfFile = has_tried_values === true;
   if (isOfFile) await promoteWhenPassed(context, id, options);
-  const { trial, end, failure } = await awaitTrial(context, id, { timeout: options().timeout });
+  const { trial, end, failure } = await watchTrial(context, id, { timeout: options().timeout });
   if (end === 'windows' && failure !== null) {
     if (seenWaiting.has(id)) throw notPublished(trial, failure);
     // The members may not have answered when the file was refused. If none has begun, the next try overtakes or joins their trial.
@@ -73,7 +73,7 @@ export async function promoteWhenPassed(
   const { promote, wait, then: waves = [] } = options();
   if (promote !== true || wait !== true) return;
   const passes = async () => {
-    const { trial, end } = await awaitTrial(context, id, { timeout: options().timeout });
+    const { trial, end } = await watchTrial(context, id, { timeout: options().timeout });
     return end === 'done' && trial.state === 'passed';
   };
   for (const wave of waves) {

@@ -3,11 +3,12 @@
  * off for a month would keep every commit red, and a real failure would go unnoticed among them.
  * A value behind a freeze fails every run: its members are there, and nothing publishes it when the freeze ends.
  */
+
+import { leftOutFailure } from '../../deploy/rollouts/wait/wait-failures.ts';
 import type { PlannedRequest } from '../../settings/index.ts';
 import type { PublishedAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
-import { CtlError, exitCodes, windowsLeftBy } from '../exit.ts';
-import { labelList } from '../output.ts';
+import { waitError, windowsLeftBy } from '../exit.ts';
 import type { PublishOptions } from '../publish-options.ts';
 import { askAbsent } from './absent-members.ts';
 
@@ -27,25 +28,8 @@ export async function awaitedValues(
   return values.filter(({ on = '' }) => !away.has(on));
 }
 
-// i[impl ctl.unconfirmed-once]
-export function failIfLeftOut({ left_out = [] }: Answer): void {
-  const fresh = left_out.filter(({ is_new }) => is_new);
-  if (fresh.length === 0) return;
-  const message = `not published, because no reachable member can try it: ${namesOf(fresh)}. Later runs only note this, and try it when a member is back`;
-  throw new CtlError(exitCodes.unfollowed, 'left_out', message, { details: { left_out: fresh } });
-}
-
-// i[impl ctl.green-is-published]
-/** Awaits the rest of the file, and replaces its exit code 0 or 6 if a value was left out for a freeze. */
-export async function failIfFrozen({ left_out = [] }: Answer, awaitRest: () => Promise<void>): Promise<void> {
-  const frozen = left_out.filter(({ is_frozen }) => is_frozen);
-  if (frozen.length === 0) return awaitRest();
-  const waiting = await windowsLeftBy(awaitRest());
-  const ofRest = waiting === null ? '' : `. For the rest, ${waiting.message}`;
-  const message = `not published, because only frozen members could try it: ${namesOf(frozen)}. Run this again when their hours are no longer "never", or take that change out of the file${ofRest}`;
-  throw new CtlError(exitCodes.unfollowed, 'left_out', message, { details: { left_out: frozen } });
-}
-
-function namesOf(places: NonNullable<Answer['left_out']>): string {
-  return labelList(places.map(({ name, group }) => (group === undefined ? name : `${name} on ${group}`)));
+/** Awaits the rest of the file, and replaces its exit code 0 or 6 if a value was left out. */
+export async function failIfLeftOut(answer: Answer, awaitRest: () => Promise<void>): Promise<void> {
+  const failure = leftOutFailure(answer, await windowsLeftBy(awaitRest()));
+  if (failure !== null) throw waitError(failure);
 }

@@ -1,5 +1,6 @@
 /** `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes nothing. */
 
+import { askRollout } from '../../deploy/rollouts/wait/await-change.ts';
 import { isService, OperatorError } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { databaseFindings } from '../doctor/database-findings.ts';
@@ -13,7 +14,6 @@ import { CtlError, exitCodes, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';
 import { count, type Output, safeSentence } from '../output.ts';
-import { askRollout } from '../rollouts/rollout-watch.ts';
 import { serviceFindings, withServiceCommand } from '../service.ts';
 
 export function addDoctorCommand(program: CtlCommand, run: Run): void {

@@ -1,12 +1,12 @@
 /** `ping`, `status`, `reload`, `audit`, `fingerprint`. */
 
+import { askRollout } from '../../deploy/rollouts/wait/await-change.ts';
 import { readNodeFingerprint } from '../../operator/index.ts';
 import { spanText, untoldProblems } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';
 import { safe, safeSentence, showFields, shownAsJson, showTable, showWarnings } from '../output.ts';
-import { askRollout } from '../rollouts/rollout-watch.ts';
 import { wholeNumber } from './grove.ts';
 import { groveSummary, showProblems } from './grove-text.ts';
 import { showSentences } from './rollout.ts';

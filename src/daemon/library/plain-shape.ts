@@ -35,13 +35,3 @@ export const callback = plain('a function', (value) => typeof value === 'functio
 export function orNull(shape: Shape): Check {
   return (value, path) => (value === null ? null : refuseMisshapen(shape, value, path));
 }
-
-/** A union of objects, by the value of their field `key`. All of them have the `shared` fields. */
-export function oneOf(key: string, rows: { readonly [name: string]: Fields }, shared: Fields = {}): Check {
-  const known = plain(`one of ${Object.keys(rows).join(', ')}`, (name) =>
-    Object.keys(rows).some((row) => row === name),
-  );
-  return (value, path) =>
-    refuseMisshapen({ [key]: known, ...shared }, value, path) ??
-    refuseMisshapen({ ...rows[Object(value)[key]] }, value, path);
-}

@@ -106,7 +106,7 @@ it('keeps its lock and its status while the database does not open, and closes',
   const second = planned(first.begin);
   expect(second.delayMs).toBe(10_000);
   expect(await node.run('status')).toContain('the database could not be opened again');
-  expect(await node.settings.set({ name: 'motd', value: 'lost' }, undefined as never)).toMatchObject({
+  expect(await node.request('/grove/params/set', { name: 'motd', value: 'lost' })).toMatchObject({
     ok: false,
   });
   unblock();
@@ -121,7 +121,7 @@ it('keeps its lock and its status while the database does not open, and closes',
   third.begin();
   await node.close();
   unblockAgain();
-  expect((await operatedNode({ dataDir: node.dataDir })).settings.params()).toMatchObject({
+  expect((await operatedNode({ dataDir: node.dataDir })).control.params()).toMatchObject({
     value: [{ value: 'hi' }],
   });
 });

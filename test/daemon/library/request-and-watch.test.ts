@@ -176,8 +176,9 @@ it('gives a revoked node the values that it had in every read, also after a rest
   async function expectKept(node: OperatedNode): Promise<void> {
     const values = await new Promise((ready) => node.watch(['host', 'token'], ready));
     expect(values).toEqual({ host: 'staging-db', token: 'staging-token' });
-    expect(node.settings.secret('token')).toEqual({ ok: true, value: 'staging-token' });
-    for (const { value } of [node.control.params(), node.settings.params()] as { value?: unknown }[])
+    for (const { value } of [node.control.params(), await node.request('/grove/params')] as {
+      value?: unknown;
+    }[])
       expect(value).toMatchObject([{ value: 'staging-db', group: 'staging' }, { group: 'staging' }]);
     expect(await node.run('get', 'host')).toContain('staging-db');
     expect(await node.run('get', 'host', '--seq', String(removal))).toContain('staging-db');
@@ -202,9 +203,8 @@ it('lets the event loop turn in every asynchronous function, also for a refusal 
     change: () => node.request('/grove/params/set', { name: 'motd', value: 'hi' }),
     read: () => node.request('/grove/status'),
     refusal: () => node.request('/events/subscribe', {}),
-    misshapen: () => node.settings.set(80 as never, undefined as never),
-    trial: () => node.settings.trial(),
-    execute: () => node.control.execute({ type: 'withdraw', requestId: 'none' }, undefined as never),
+    misshapen: () => node.request('/grove/params/set', 80 as never),
+    wait: () => node.wait({ seq: 1 }),
     close: () => node.close(),
     closeAgain: () => node.close(),
     afterClose: () => node.request('/grove/status'),
@@ -227,7 +227,7 @@ it('has functions that a program can compare, replace and freeze', async () => {
   expect(node.control.status).toHaveBeenCalled();
   spy.mockRestore();
   expect(node.control.status).toBe(status);
-  expect(await Object.freeze(node.settings).trial()).toHaveProperty('ok');
+  expect(await Object.freeze({ ...node }).request('/grove/trial')).toHaveProperty('ok');
 });
 
 // i[verify library.watch] i[verify library.watch-list]

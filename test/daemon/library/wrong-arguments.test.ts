@@ -3,17 +3,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { startNode } from '../../../src/daemon/index.ts';
+import { type MethodName, startNode } from '../../../src/daemon/index.ts';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
 import { askApp } from '../../../src/deploy/apps/methods/ask-app.ts';
-import type { GroveCommand } from '../../../src/operator/index.ts';
-import type { Change } from '../../../src/protocol/types.ts';
 import { temporaryDirectory } from '../../cli/ctl.ts';
 import { isLongRun } from '../../long-run.ts';
-import { codesOf, groveOf, type OperatedNode, operatedNode, payloadOf } from '../secret-nodes.ts';
+import { codesOf, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';
 
 const me = { kind: 'program', id: 'test', display: 'test' };
-const tried = { name: 'motd', kind: 'text', value: 'hi' };
 const circle: unknown[] = [];
 circle.push(circle);
 const wrongValues: readonly unknown[] = [
@@ -24,101 +21,23 @@ const wrongValues: readonly unknown[] = [
 
 type Call = readonly [path: string, ...given: unknown[]];
 
-/** Right calls, with every field that reaches an actor. */
+/** Right calls, with the fields that reach an actor. */
 function rightCalls(fp: string): Call[] {
-  const [stranger, key] = ['ab'.repeat(32), 'cd'.repeat(32)];
-  const motd = { name: 'motd', kind: 'text', value: 'hi' } as const;
-  const recovery = { number: 1, grant: 'ef'.repeat(64) };
-  const waves = [
-    { name: 'next', count: 1 },
-    { name: 'half', percent: 50 },
-    { name: 'named', members: [fp] },
-  ];
-  const changes: Change[] = [
-    { kind: 'params', set: [motd], unset: [], message: 'why' },
-    {
-      kind: 'settings',
-      groups: [{ name: 'north', add: [fp], remove: [] }],
-      set: [{ ...motd, on: 'north' }],
-      derivedFrom: 'file',
-    },
-    {
-      kind: 'settings',
-      secrets: [{ name: 'token', kind: 'password', for: [fp] }],
-      unset: [],
-      dropGroups: [],
-    },
-    {
-      kind: 'settings',
-      set: [motd],
-      returns: [{ app: 'shop', left: ['0123456789abcdef'], to: 'fedcba9876543210' }],
-      triedHours: [],
-    },
-    { kind: 'settings', set: [motd], tryOn: { members: [fp], bakeSeconds: 60, promotes: false, waves, key } },
-    { kind: 'settings', set: [motd], aborts: 1, waiting: { id: 1, is: 'dropped' } },
-    {
-      kind: 'trial',
-      id: 1,
-      step: 'widen',
-      bakeSeconds: 60,
-      widening: { name: 'next', members: [fp], plannedCount: 0 },
-    },
-    { kind: 'trial', id: 1, step: 'abort', failed: [{ name: 'motd' }] },
-    { kind: 'secret', name: 'token', secretKind: 'password', for: [fp], keepsReaders: true },
-    { kind: 'invite', member: { fp: stranger, label: 'guest' }, groups: ['north'], replace: true },
-    { kind: 'enrol', newcomers: [{ fp: key, wanted: 'site', isNumbered: true, groups: ['north'] }] },
-    { kind: 'rename', fp, label: 'renamed', replace: false },
-    { kind: 'revoke', fp: stranger, others: [key] },
-    { kind: 'retry', scope: { on: fp, param: 'counter' } },
-    { kind: 'retry', scope: { app: 'shop', restart: true } },
-    { kind: 'capacity', bytes: 2_097_152 },
-    { kind: 'republish', above: 1 },
-    { kind: 'standby', add: true, fp: stranger, recoveryKey: key },
-    // No call invites this machine. A hand-over that succeeded would end the leader's changes.
-    { kind: 'hand-over', fp: '12'.repeat(32), recovery, recoveryKey: key },
-    { kind: 'take-over', from: 1, after: { seq: 1, hash: key }, recovery },
-    { kind: 'recovery-key', key },
-    { kind: 'share-keys' },
-    { kind: 'settings', unset: [{ name: 'counter' }] },
-  ];
-  const commands: GroveCommand[] = [
-    ...changes.map((change) => ({
-      type: 'change' as const,
-      change,
-      accept: ['holding'],
-      ...(/secret/.test(JSON.stringify(change)) && { secretValues: ['hunter2'] }),
-    })),
-    {
-      type: 'change',
-      change: { kind: 'secret', name: 'token', secretKind: 'password', for: null },
-      secretValue: 'a',
-      accept: ['plain-secret'],
-      requestId: 'a',
-    },
-    { type: 'change', change: { kind: 'republish' }, expectSeq: 1 },
-    { type: 'init', label: 'office' },
-    { type: 'withdraw', requestId: 'a' },
-    { type: 'found-again', from: 1, keepsLeader: true },
-    { type: 'dismiss', hash: 'abcdef01' },
-    // A dial needs a port, which neither this address nor any wrong value has.
-    { type: 'add-address', fingerprint: fp, address: 'nowhere' },
-    {
-      type: 'join',
-      invite: { inviters: [], leader_fp: stranger, leader_key: null, grove_id: null },
-      secret: 'a',
-    },
-    { type: 'accept-jump', seq: 9 },
+  const motd = { name: 'motd', value: 'hi', on: fp };
+  const requests: [method: MethodName, params: object][] = [
+    ['/grove/params/apply', { groups: [{ name: 'north', members: [fp] }], set: [motd], message: 'why' }],
+    ['/grove/params/set', { name: 'token', value: 'hunter2', kind: 'password', for: [fp], request_id: 'a' }],
+    ['/grove/params/set', { name: 'port', value: '80', try_on: [fp], bake_secs: 60, promote: false }],
+    ['/grove/trial/resume', { id: 1, bake_secs: 60 }],
+    ['/grove/trial/abort', { id: 1, accept: ['holding'] }],
+    ['/grove/params/unset', { name: 'counter', expect_seq: 1 }],
+    ['/grove/retry', { app: 'shop', on: fp }],
   ];
   return [
-    ...commands.map((command): Call => ['control.execute', command]),
-    [
-      'control.execute',
-      { type: 'change', change: { kind: 'republish' } },
-      { ...me, session: 'a', user: 'b' },
-    ],
+    ...requests.map((request): Call => ['request', ...request]),
+    ['wait', { seq: 999_999 }, { timeoutMs: 0, all: false }],
     ['control.subscribe', null, () => true],
-    ['settings.set', { name: 'motd', value: 'hi', on: fp }, me],
-    ['request', '/grove/params/set', { name: 'motd', value: 'hi', on: fp }, me],
+    ['request', '/grove/params/set', motd, { ...me, session: 'a', user: 'b' }],
     ['watch', 'motd', () => {}],
     ['watch', ['motd', 'token'], () => {}],
   ];
@@ -148,7 +67,7 @@ async function call(node: OperatedNode, path: string, given: readonly unknown[])
   const names = path.split('.');
   const owner = names.slice(0, -1).reduce<object>((part, name) => Reflect.get(part, name), node);
   const run = async () => Reflect.get(owner, names.at(-1) ?? '').apply(owner, given);
-  const promisesAnswer = /^(request|settings\.|control\.execute)/.test(path);
+  const promisesAnswer = path === 'request';
   // The other functions may throw at their caller.
   if (promisesAnswer) expect(await run()).toHaveProperty('ok');
   else await run().catch((error: unknown) => expect(error).toHaveProperty('message'));
@@ -157,7 +76,7 @@ async function call(node: OperatedNode, path: string, given: readonly unknown[])
 // i[verify library.arguments]
 it('refuses wrong values in every public function, and takes a correct change right after each', async () => {
   const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
-  const functions = [...functionsOf(leader.control, 'control'), ...functionsOf(leader.settings, 'settings')];
+  const functions = functionsOf(leader.control, 'control');
   const calls = [...rightCalls(member.fingerprint), ...functions.map((path): Call => [path, 1, 1])];
   const places = calls.flatMap(([path, ...given]) => placesIn(given).map((put) => ({ path, put })));
   let count = 0;
@@ -202,85 +121,14 @@ it.each([80n, Symbol('wrong'), '', 'a\0b'])(
 );
 
 // i[verify library.arguments]
-it.each([
-  ['a list', [80n]],
-  ['a misspelt field', { App: 'shop' }],
-  ['a text', 'shop'],
-  ['the field group of a restart', { group: 'north' }],
-])('publishes no retry with %s as its scope', async (_, scope) => {
-  const [node] = (await groveOf()) as [OperatedNode];
-  const change = { kind: 'retry', scope };
-  expect(await node.control.execute({ type: 'change', change } as never, me)).toMatchObject({
-    reason: {
-      message: 'command.change.scope: must be an object with only app, on, param, and restart or resume',
-    },
-  });
-});
-
-// i[verify library.arguments]
-it('names the wrong field, and gives a missing author a name', async () => {
+it('gives a missing or partial author a name, and has no way past the methods', async () => {
   const node = await operatedNode();
-  const execute = node.control.execute as (command: unknown) => Promise<unknown>;
-  expect(await execute({ type: 'init', label: 'office' })).toMatchObject({ ok: true });
-  const change = { kind: 'params', set: [{ name: 'port', kind: 'text', value: 80 }], unset: [] };
-  expect(await execute({ type: 'change', change })).toMatchObject({
-    reason: { code: 'invalid_request', message: 'command.change.set.0.value: must be text' },
-  });
+  expect(await node.request('/grove/init', { label: 'office' })).toMatchObject({ ok: true });
   expect(node.served.store.audit(1)).toMatchObject([{ actor: { display: 'a program' } }]);
-});
-
-// i[verify library.arguments]
-it('takes a change without the lists that it does not need, from an author with only an id', async () => {
-  const [node] = (await groveOf()) as [OperatedNode];
-  const changes = [
-    { kind: 'params', unset: [] },
-    { kind: 'settings', groups: [{ name: 'north', add: [node.fingerprint] }] },
-  ];
-  for (const change of changes)
-    expect(await node.control.execute({ type: 'change', change } as never, { id: 7 } as never)).toMatchObject(
-      { ok: true },
-    );
+  await node.request('/grove/params/set', { name: 'motd', value: 'hi' }, { id: 7 } as never);
   expect(node.served.store.audit(1)).toMatchObject([{ actor: { kind: 'program', id: '7', display: '7' } }]);
-});
-
-// i[verify library.arguments]
-it.each([
-  [{ kind: 'republish' }, { accept: null, secretValue: null, secretValues: null }],
-  [{ kind: 'republish' }, { accept: 'plain-secret' }],
-  [{ kind: 'settings', set: [tried], triedHours: null }, {}],
-  [{ kind: 'settings', set: [tried], tryOn: { bakeSeconds: 60, promotes: false, key: null } }, {}],
-])('takes the change %j with %j', async (change, rest) => {
-  const [node] = (await groveOf()) as [OperatedNode];
-  expect(await node.control.execute({ type: 'change', change, ...rest } as never, me)).toMatchObject({
-    ok: true,
-  });
-});
-
-// i[verify library.flags]
-it("takes the text 'false' for false in a flag, and for a text everywhere else", async () => {
-  const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
-  const execute = (change: object, rest = {}) =>
-    leader.control.execute({ type: 'change', change, ...rest } as never, me);
-  const twin = { kind: 'invite', member: { fp: 'ab'.repeat(32), label: 'site' }, replace: 'false' };
-  expect(await execute(twin, { accept: ['holding'] })).toMatchObject({ ok: false });
-  expect(twin.replace).toBe('false');
-  const secret = { kind: 'secret', name: 'token', secretKind: 'password', for: null };
-  await execute({ ...secret, for: [leader.fingerprint] }, { secretValue: 'a' });
-  await execute({ ...secret, keepsReaders: 'false' }, { secretValue: 'b', accept: ['holding'] });
-  const newcomers = [{ fp: 'cd'.repeat(32), wanted: 'guest', isNumbered: 'false' }];
-  await execute({ kind: 'enrol', newcomers }, { accept: ['holding'] });
-  await execute(
-    { kind: 'standby', add: 'false', fp: member.fingerprint },
-    { accept: ['holding', 'never-linked'] },
-  );
-  await execute({ kind: 'retry', scope: { app: 'shop', restart: 'false' } }, { accept: ['holding'] });
-  const tryOn = { members: [member.fingerprint], bakeSeconds: 60, promotes: 'false' };
-  await execute({ kind: 'settings', set: [{ ...tried, value: 'false' }], tryOn }, { accept: ['holding'] });
-  const { members, secrets, standby = [], retries, trial } = payloadOf(leader);
-  expect(members.map(({ label }) => label).sort()).toEqual(['guest', 'office', 'site']);
-  expect(secrets.find(({ name }) => name === 'token')).not.toHaveProperty('for');
-  expect([standby, retries?.map(({ restart }) => restart)]).toEqual([[], [undefined]]);
-  expect(trial?.set).toMatchObject([{ value: 'false' }]);
+  expect(node).not.toHaveProperty('settings');
+  expect(node.control).not.toHaveProperty('execute');
 });
 
 // i[verify library.arguments]
@@ -291,18 +139,6 @@ it('holds an app for a time that has a fraction', async () => {
   const hold = { what: 'hold', lastGood: false, forMs: 3_600_000 / 7 } as const;
   expect(await askApp(node.served, 'shop', hold, me)).toMatchObject({ ok: true });
   expect(codesOf(node)).toContain('app-held');
-});
-
-// i[verify library.arguments]
-it('fails no actor over a trial with null for its waves, or a recovery key that is undefined', async () => {
-  const [node] = (await groveOf()) as [OperatedNode];
-  const execute = (change: object) => node.control.execute({ type: 'change', change } as never, me);
-  await execute({ kind: 'standby', add: false, fp: 'ab'.repeat(32), recoveryKey: undefined });
-  expect.soft(node.system.supervisor.getSnapshot().context.restarts).toBe(0);
-  const tryOn = { members: [node.fingerprint], bakeSeconds: 60, promotes: true, waves: null };
-  expect(await execute({ kind: 'settings', set: [tried], tryOn })).toMatchObject({
-    reason: { message: 'command.change.tryOn.waves: must be there' },
-  });
 });
 
 // i[verify library.options]

@@ -126,7 +126,7 @@ describe('a database that was used with another key', () => {
     };
     const actor = { kind: 'ctl', id: 'test', display: 'test' };
     const codes = (node: GroveNode) => node.control.status().problems.map(({ code }) => code);
-    await run((node) => node.control.execute({ type: 'init', label: 'clinic-1' }, actor));
+    await run((node) => node.served.execute({ type: 'init', label: 'clinic-1' }, actor));
     const key = join(dataDir, 'oi.key');
     renameSync(key, `${key}.kept`);
     loadIdentity(dataDir);

@@ -41,8 +41,13 @@ export async function progressOf(
     verdictsOf(system, clock),
     newestUpTo(seq)?.payload,
   ];
-  if (payload === null || verdicts === null || system.membership?.role !== 'leader')
-    return refuse('requirements_invalid', 'only the leader hears from every member: run this there');
+  if (payload === null || verdicts === null || system.membership?.role !== 'leader') {
+    const leader = payload?.members.find(
+      ({ fp }) => fp === payload.leader_fp && fp !== sources.ownFingerprint,
+    );
+    const message = `only the leader hears from every member: run this ${leader ? `on ${leader.label}` : 'there'}`;
+    return refuse('requirements_invalid', message, leader && { leader_fp: leader.fp });
+  }
   if (meant?.seq !== seq) return refuse('not_found', `version ${seq} is not kept here: see \`history\``);
   const after = newestUpTo(changedAt ?? seq)?.payload ?? meant;
   const retry = places === undefined ? retryOf(meant) : undefined;

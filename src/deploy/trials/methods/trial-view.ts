@@ -61,6 +61,10 @@ export async function trialStatusOf(
     return { ok: true, value: ended === null ? null : endedStatus(parts, ended, payload) };
   }
   const progress = runningTrialSummary(parts);
+  if (progress === null && leader_fp === parts.ownFingerprint && parts.system.membership?.role === 'leader') {
+    const message = 'the leader is stopping or starting, and its trial goes on afterwards: ask again';
+    return refuse('operation_in_progress', message, { trial: trial.id });
+  }
   if (progress === null) {
     const message = `not the leader: a trial of ${trialSubject(payload, trial)} is running, and only the leader knows how it stands`;
     return refuse('requirements_invalid', message, { leader_fp, trial: trial.id });

@@ -1,7 +1,5 @@
 /** Which failures of a member count against a trial. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
-import { settingsOf } from '../../../../src/daemon/library/settings.ts';
 import { rollout, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf } from '../../apps/actors/app-fixture.ts';
 import {
@@ -14,8 +12,8 @@ import {
   install,
   leader,
   one,
-  partsOf,
   ranWith,
+  settings,
   shop,
   startAgain,
   status,
@@ -163,7 +161,7 @@ describe('a member with a second app', () => {
     let checks = 0;
     failTill(one, () => checks++ === 0);
     grove.advance(30 * bakeMs);
-    const { set } = settingsOf(servedNodeOf({ ...partsOf(leader), startedMs: 0, loopbackOnly: true }));
+    const { set } = settings();
     await set({ name: 'release', value: '1.6', try_on: 2 }, actor);
     expect((await status()).members.map(({ label }) => label).sort()).toEqual(['node-3', 'node-4']);
   });

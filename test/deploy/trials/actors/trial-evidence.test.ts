@@ -1,7 +1,5 @@
 /** Which members a trial chooses, and which of them it needs before a promotion. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
-import { settingsOf } from '../../../../src/daemon/library/settings.ts';
 import { paramOf } from '../../apps/actors/app-fixture.ts';
 import {
   actor,
@@ -16,7 +14,6 @@ import {
   needsForce,
   one,
   other,
-  partsOf,
   ranWith,
   release,
   settings,
@@ -232,10 +229,7 @@ it('chooses reachable members whose apps follow a changed param, and the leader 
 // g[verify trial.choice] g[verify trial.evidence]
 describe('two apps that follow one param', () => {
   const tryOn = (try_on: number | string[]) =>
-    settingsOf(servedNodeOf({ ...partsOf(leader), startedMs: 0, loopbackOnly: true })).set(
-      { name: 'release', value: '1.6', try_on, promote: true },
-      actor,
-    );
+    settings().set({ name: 'release', value: '1.6', try_on, promote: true }, actor);
 
   beforeEach(async () => {
     for (const name of ['a', 'b', 'c']) await leader.set(name, 'x');

@@ -1,11 +1,17 @@
 /** A grove of four whole nodes for the tests of trials. `formGrove` makes the exported nodes anew for each test. */
 import { expect, onTestFinished } from 'vitest';
 import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
-import { settingsOf } from '../../../../src/daemon/library/settings.ts';
+import {
+  type MethodName,
+  methods,
+  type RequestOf,
+  type ResultOf,
+} from '../../../../src/daemon/methods/index.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
 import type { TrialStatus } from '../../../../src/deploy/trials/methods/results.ts';
 import { trialStatusOf } from '../../../../src/deploy/trials/methods/trial-view.ts';
-import type { SettingsEdit, TrialChange } from '../../../../src/protocol/types.ts';
+import type { Method, MethodCall } from '../../../../src/operator/method.ts';
+import type { Refusal, Result, SettingsEdit, TrialChange } from '../../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { StoreError } from '../../../../src/store/index.ts';
 import { lookAtCommits, TestGrove, type TestNode, until } from '../../../actors/test-grove.ts';
@@ -115,8 +121,28 @@ export const reported = (node = leader) =>
   node.events.flatMap(({ type }) => /^grove\.trial-(.*)/.exec(type)?.[1] ?? []);
 
 export const actor = { kind: 'program', id: 'test', display: 'test' };
-export const settings = (node = leader) =>
-  settingsOf(servedNodeOf({ ...partsOf(node), startedMs: 0, loopbackOnly: true }));
+/** The handlers of the methods that publish, called without a server. */
+export function settings(node = leader) {
+  const served = servedNodeOf({ ...partsOf(node), startedMs: 0, loopbackOnly: true });
+  const handler =
+    <Name extends MethodName>(name: Name) =>
+    async (request: RequestOf<Name>, author: typeof actor) => {
+      const method = methods[name] as unknown as Method;
+      const call = { node: served, actor: author } as unknown as MethodCall;
+      return (await method.run(call, method.params().parse(request) as never)) as Result<
+        ResultOf<Name>,
+        Refusal
+      >;
+    };
+  return {
+    set: handler('/grove/params/set'),
+    apply: handler('/grove/params/apply'),
+    removeFromGroup: handler('/grove/groups/remove'),
+    promoteTrial: handler('/grove/trial/promote'),
+    widenTrial: handler('/grove/trial/widen'),
+    resumeTrial: handler('/grove/trial/resume'),
+  };
+}
 export const job = { try_on: 1, bake_secs: bakeMs / 1_000, promote: true };
 export const release = (value: string, on?: string) => ({
   name: 'release',

@@ -1,6 +1,6 @@
 /** What `--wait` says of the members that are still fetching files. */
-import { type FetchProgress, fetchText, fewOf } from '../../protocol/index.ts';
-import { safe } from '../output.ts';
+import { type FetchProgress, fetchText, fewOf } from '../../../protocol/index.ts';
+import { safe } from './safe-text.ts';
 
 interface Member {
   readonly label: string;
