@@ -36,6 +36,7 @@ import { tryReadme } from './package-tests/readme.mjs';
 import { fetchModules, realModules, realPackages, tryReal } from './package-tests/real.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
 import { fetchRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
+import { tryRun } from './package-tests/run.mjs';
 import { tryServiceLog } from './package-tests/service-log.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
 import { trySites } from './package-tests/sites.mjs';
@@ -84,6 +85,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   disk-faults      a database of root's, a block that is zeroed under a leader, and a purge
   notifier         the service's messages at a receiver on loopback
   one-site         restart and diagnose through a hub, between two NATs
+  run              commands behind NAT: a group, a dump of PostgreSQL and its restore, and a restart of Grove
   sites            the inventory, a hand edit, a hold, a pinned site and a low disk, from the leader
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
@@ -118,6 +120,7 @@ const allParts = [
   'disk-faults',
   'notifier',
   'one-site',
+  'run',
   'sites',
   'firewall',
   'container',
@@ -192,7 +195,7 @@ async function prepare() {
     });
     renameSync(unfinished, cleanDebian);
   }
-  if ((parts.includes('roles') || parts.includes('windows')) && !existsSync(rolesRepository))
+  if (['roles', 'windows', 'run'].some((part) => parts.includes(part)) && !existsSync(rolesRepository))
     fetchRepository(rolesRepository, cleanDebian, rolesPackages);
   if (parts.includes('real') && !existsSync(realRepository))
     fetchRepository(realRepository, cleanDebian, realPackages);
@@ -292,6 +295,7 @@ async function test(out) {
     'disk-faults': () => tryFaultsOfDisk(site, image),
     notifier: () => tryNotifier(site, image),
     'one-site': () => tryOneSite(site, image),
+    run: () => tryRun(site, image, rolesRepository),
     sites: () => trySites(site, image),
     firewall: () => tryFirewall(site, image),
     container: () => tryContainer(site.makeRoot('container', image)),

@@ -46,6 +46,13 @@ const bothBuilds = (figures, name, read, atMost) => [
   row(`grove ÷ ${released}`, read(figures.grove) / read(figures[released]), atMost && { atMost }),
 ];
 
+const besideSsh = (target) => (directions) =>
+  Object.entries(directions).flatMap(([direction, { grove, ssh }]) => [
+    ...rows({ run: grove.seconds, 'ssh -C': ssh.seconds }, (subject) => `${direction}, ${subject} (s)`),
+    row(`${direction}, throughput ÷ ssh -C`, ssh.seconds / grove.seconds, target),
+    row(`${direction}, bytes ÷ ssh -C`, grove.bytes / ssh.bytes),
+  ]);
+
 const rowsOf = {
   clean: (seconds) => [
     ...timeRows(seconds),
@@ -122,6 +129,8 @@ const rowsOf = {
       row(`${subject}, for each site (KB)`, bytes / 1_000),
       row(`${subject} (s)`, seconds),
     ]),
+  dump: besideSsh({ atLeast: 0.8 }),
+  'clean-dump': besideSsh(),
   wait: (figures, { seconds }) => [
     ...bothBuilds(figures, `a wait of ${seconds} s (KB)`, ({ bytes }) => bytes / 1_000, 1.05),
     ...bothBuilds(figures, 'a wait for a command of one second (ms)', ({ shortMs }) => shortMs, 1.05),

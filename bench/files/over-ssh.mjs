@@ -9,7 +9,7 @@ import { run, start } from './others.mjs';
 const asPlainUser = 'mount --bind "$0" /etc/passwd && exec unshare --map-user=1000 --map-group=1000 "$@"';
 
 /** Resolves with a home for the client, its file of settings, and the home on each machine. */
-async function startServers(machines) {
+export async function startServers(machines) {
   const home = newFolder();
   const [key, settings] = [join(home, 'key'), join(home, 'ssh_config')];
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);

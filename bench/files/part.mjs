@@ -1,6 +1,7 @@
 /** `part.mjs NAME SETTINGS`, as the first process of its own namespaces: prints the figures of one part as JSON. All its programs end with it. */
 import { openInternet } from '../field/internet.mjs';
 import { measureHubTurns, measureNoise, measureReleases, measureValue } from './differences.mjs';
+import { measureDump } from './dump.mjs';
 import { measureLoopback } from './loopback.mjs';
 import { measureManyChanged, measureManyFiles } from './many.mjs';
 import {
@@ -35,6 +36,8 @@ const parts = {
   noise: measureNoise,
   'hub-turns': measureHubTurns,
   value: measureValue,
+  dump: measureDump,
+  'clean-dump': measureDump,
   wait: measureWait,
   'idle-site': measureIdleSite,
   loopback: measureLoopback,

@@ -14,6 +14,14 @@ export function takesValueAfter(command: Command, names: number): Command {
   return command;
 }
 
+const takingCommandLines = new WeakSet<Command>();
+
+/** Marks the command as one whose arguments are another program's command line. */
+export function takesCommandLine<Marked extends Command>(command: Marked): Marked {
+  takingCommandLines.add(command);
+  return command;
+}
+
 // i[impl ctl.dashed-value]
 /**
  * The same words in an order that commander understands: a value that begins with a dash goes behind `--`. A value such as `--x` could
@@ -24,6 +32,7 @@ export function protectDashedValue(program: Command, argv: readonly string[]): r
   let names = 0;
   for (let index = 0; index < argv.length; index += 1) {
     const word = argv[index] ?? '';
+    refuseOptionInCommandLine(command, names, word);
     if (word === '--') return argv;
     if (word.startsWith('-') && word.length > 1) {
       const option = optionOf(command, word);
@@ -43,6 +52,12 @@ export function protectDashedValue(program: Command, argv: readonly string[]): r
     else command = next;
   }
   return argv;
+}
+
+/** Or `run --on site df -h` would print the help, and `sort -n` would lose its option. */
+function refuseOptionInCommandLine(command: Command, names: number, word: string): void {
+  if (names > 0 && word.startsWith('-') && takingCommandLines.has(command))
+    throw usageError(`write -- before the program, and the options of ${command.name()} before that`);
 }
 
 function nearestFlag(command: Command, word: string): string | null {

@@ -31,6 +31,7 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   // Runs in a command or a program, and never among the actors.
   'src/deploy/rollouts/wait/': ['clock', 'timers'],
   'src/deploy/apps/host/': ['timers'],
+  'src/deploy/run/host/': ['timers'],
   'src/deploy/apps/definitions/': ['timers'],
   'src/simulation/program/': ['clock', 'timers', 'environment', 'console'],
   'src/inspector/web/': ['clock', 'timers', 'console'],

@@ -79,13 +79,17 @@ export function readDiagnosis(value: { readonly [key: string]: Json }): Diagnosi
   const step = diagnosisSteps.find((known) => known === value.step);
   if (step === undefined) return 'unknown';
   if (typeof id !== 'string' || !isUuid(id) || typeof app !== 'string' || !isName(app)) return null;
-  if (!Array.isArray(route) || route.length > diagnosisRouteMax || new Set(route).size < route.length)
-    return null;
-  if (!route.every((hop) => typeof hop === 'string' && isFingerprint(hop))) return null;
+  if (!isRoute(route)) return null;
   if (typeof body !== 'string' || (step !== 'answer' && body.length > challengeCharactersMax)) return null;
   if (typeof key !== 'string' || publicKeyRefusal(key) !== null) return null;
   if (typeof signature !== 'string' || !isHex(signature, 64)) return null;
   return { type: 'diagnosis', step, id, app, route, body, key, signature };
+}
+
+export function isRoute(route: Json | undefined): route is string[] {
+  if (!Array.isArray(route) || route.length > diagnosisRouteMax) return false;
+  const isHop = (hop: Json) => typeof hop === 'string' && isFingerprint(hop);
+  return route.every(isHop) && new Set(route).size === route.length;
 }
 
 /** The route in the direction of this step: its author first. */

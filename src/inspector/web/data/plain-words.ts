@@ -43,6 +43,7 @@ const sentences: { readonly [type: string]: string } = {
   'grove.store-repaired': 'The disk had damaged the stored grove; this node has version {seq}',
   'grove.store-healed': 'The damaged database was made anew: {detail}',
   'grove.param-applied': '{app}: {app_param} follows {grove_param} (version {seq})',
+  'grove.run-ordered': 'A command was ordered: {order}',
   'grove.param-deferred': '{app}: {app_param} waits: {reason}',
   'grove.mapping-created': '{app}: {app_param} follows {grove_param} from now on',
   'grove.mapping-removed': '{app}: {app_param} no longer follows {grove_param}',

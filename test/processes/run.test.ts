@@ -1,0 +1,123 @@
+/** `run` with real nodes and the real command line. The site reaches the leader only through a hub, because they share no address family. */
+import { execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { shellWord } from '../../src/protocol/index.ts';
+import { helperPlace, ownUser } from '../deploy/helper/helper-fixture.ts';
+import { unpackReleased } from '../released/program.ts';
+import { createPlace, ctlProgram, deadlineMs } from './support.ts';
+
+async function star({ isHubOld = false } = {}) {
+  const place = createPlace();
+  onTestFinished(() => place.clear());
+  const helpers = helperPlace();
+  const at = (name: string) => join(helpers.signers, '..', name);
+  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', at('key')]);
+  writeFileSync(helpers.signers, `me ${readFileSync(at('key.pub'))}`, { mode: 0o644 });
+  writeFileSync(at('allow-run'), '', { mode: 0o644 });
+  const program = isHubOld && { program: unpackReleased(place.directory('released')) };
+  const [office, hub, site] = await Promise.all([
+    place.start('office', { env: { SEEDLING_HELPER: helpers.start() } }),
+    place.start('hub', { listen: ['127.0.0.1:0', '[::1]:0'], ...program }),
+    place.start('site', { listen: ['[::1]:0'], env: { SEEDLING_HELPER: helpers.start() } }),
+  ]);
+  await office.ask('init', '--label', 'office');
+  await office.ask('invite', hub.fingerprint, 'hub');
+  await office.ask('invite', site.fingerprint, 'site');
+  await hub.ask('join', office.listening[0], office.fingerprint, office.fingerprint);
+  await site.ask('join', hub.listening[1] ?? '', hub.fingerprint, office.fingerprint);
+  await office.ask('set', 'greeting', 'first', '--wait', '--all');
+
+  const words = (on: string, script: string, ...options: string[]) => [
+    ...[process.execPath, ctlProgram, '--data-dir', office.dataDir, 'run', '--on', on, ...options],
+    ...['--user', ownUser, '--key', at('key'), '--', 'sh', '-c', `cd ${at('')}; ${script}`],
+  ];
+  function start([command = '', ...rest]: readonly string[], input: Buffer | string = '') {
+    const child = spawn(command, rest, { env: { ...process.env, TERM: 'xterm' } });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    child.stdin.on('error', () => {}).end(input);
+    const [out, error] = [[], []] as [Buffer[], Buffer[]];
+    child.stdout.on('data', (bytes) => out.push(bytes));
+    child.stderr.on('data', (bytes) => error.push(bytes));
+    const ended = once(child, 'close').then(([code]) => {
+      const bytes = Buffer.concat(out);
+      return { code, bytes, stdout: bytes.toString('utf8', 0, 2_000), stderr: String(Buffer.concat(error)) };
+    });
+    return Object.assign(ended, { child });
+  }
+  const appears = (name: string) =>
+    expect.poll(() => existsSync(at(name)), { timeout: deadlineMs }).toBe(true);
+  return { place, office, hub, site, at, words, start, appears };
+}
+
+// g[verify run.recorded]
+it('gives output and exit codes to a pipe, a terminal, a group and a program, and both ends record the order', async () => {
+  const { office, site, words, start, appears } = await star();
+  const odd = ['-h', '--json', "it's $HOME", 'é\n', ''];
+  const failing = 'printf "%s|" "$@"; echo bad > /dev/stderr; exit 7';
+  expect(await start([...words(site.fingerprint, failing), 'sh', ...odd])).toMatchObject({
+    code: 7,
+    stdout: `${odd.join('|')}|`,
+    stderr: 'bad\n',
+  });
+  expect(JSON.stringify(await office.ask('audit'))).toMatch(/exit 7.* on site/);
+  expect((await site.ctl('--json', 'events')).stdout).toContain('exit 7');
+
+  const shown = words('site', 'head -c 99999 /dev/zero; printf "a\\033[2Jb" >&2').map(shellWord).join(' ');
+  const terminal = await start(['script', '-qec', `${shown} > /dev/null`, '/dev/null']);
+  expect(terminal.stdout).toContain('a\\u{1b}[2Jb');
+  expect(terminal.stdout).toMatch(/\d.* received/);
+  const full = await start(['sh', '-c', '"$@" > /dev/full', 'sh', ...words('site', 'echo lost')]);
+  expect(full).toMatchObject({ code: 255, stderr: expect.stringContaining('result unknown') });
+
+  await office.ask('group', 'add', 'all', 'office', 'hub', 'site');
+  const group = await start(words('all', 'cat'), 'a\rb');
+  expect(group).toMatchObject({ code: 4, stderr: expect.stringContaining('hub! the command did not run') });
+  expect(group.stdout.split('\n').sort()).toEqual(['', 'office: a\\u{d}b', 'site: a\\u{d}b']);
+  expect(
+    JSON.parse((await start(words('all', 'printf "\\377"; exit 1', '--json'))).stdout).members,
+  ).toMatchObject([
+    { label: 'hub', outcome: 'did-not-run' },
+    { label: 'office', outcome: 'exited', exit_code: 1, stdout_base64: '/w==', stderr: '' },
+    { label: 'site', fingerprint: site.fingerprint, exit_code: 1 },
+  ]);
+  expect(await start(words('all', 'cat'), Buffer.alloc(1_048_577))).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining('at most 1 MiB'),
+  });
+
+  const long = start(words('site', 'trap "touch stopped" TERM; touch begun; sleep 60'));
+  await appears('begun');
+  long.child.kill('SIGINT');
+  expect(await long).toMatchObject({ code: 130, stderr: expect.stringContaining('told to stop') });
+  await appears('stopped');
+});
+
+// g[verify run.carried] g[verify message.run]
+it('a transfer resumes after the hub was killed and the leader restarted, and the command runs once', async () => {
+  const { place, office, hub, at, words, start, appears } = await star();
+  const dump = randomBytes(3_000_000);
+  const script = 'echo >> runs; head -c 1500000; touch half; until [ -e go ]; do sleep 0.05; done; cat';
+  const running = start(words('site', script), dump);
+  await appears('half');
+  await hub.stop('SIGKILL');
+  await office.stop();
+  writeFileSync(at('go'), '');
+  await place.start('hub', { listen: hub.listening });
+  await place.start('office', { listen: office.listening });
+  const { code, bytes, stderr } = await running;
+  expect([code, stderr, bytes.equals(dump), readFileSync(at('runs'), 'utf8')]).toEqual([0, '', true, '\n']);
+}, 240_000);
+
+// g[verify run.too-old]
+it('names a hub of the previous release, and runs nothing behind it', async () => {
+  const { at, words, start } = await star({ isHubOld: true });
+  expect(await start(words('site', 'touch ran'))).toMatchObject({
+    code: 255,
+    stderr: expect.stringMatching(/did not run.* hub .*has Grove 0\.1/),
+  });
+  expect(existsSync(at('ran'))).toBe(false);
+});
