@@ -117,7 +117,7 @@ it('names a hub of the previous release, and runs nothing behind it', async () =
   const { at, words, start } = await star({ isHubOld: true });
   expect(await start(words('site', 'touch ran'))).toMatchObject({
     code: 255,
-    stderr: expect.stringMatching(/did not run.* hub .*has Grove 0\.1/),
+    stderr: expect.stringMatching(/did not run: hub has Grove 0\.14\.0, which is too old/),
   });
   expect(existsSync(at('ran'))).toBe(false);
 });

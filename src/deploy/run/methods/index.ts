@@ -3,7 +3,6 @@ import * as z from 'zod';
 import { namingTheLeader } from '../../../operator/change.ts';
 import { findMember } from '../../../operator/find-member.ts';
 import { result } from '../../../operator/method.ts';
-import { packageVersion } from '../../../operator/package-root.ts';
 import { countSchema, nameSchema } from '../../../operator/schemas.ts';
 import { recordAudit } from '../../../operator/who-asked.ts';
 import {
@@ -141,6 +140,5 @@ function programOf({ evidence }: JudgedMember): string {
 
 // g[impl run.too-old]
 function isTooOld(member: JudgedMember): boolean {
-  const program = programOf(member);
-  return program !== packageVersion() && Number(/^0\.(\d+)\./.exec(program)?.[1]) < 15;
+  return Number(/^0\.(\d+)\./.exec(programOf(member))?.[1]) < 15;
 }
