@@ -103,6 +103,9 @@ describe('a method', () => {
   const examples: readonly Json[] = [
     'abc',
     'ab'.repeat(32),
+    // A public key.
+    `58${'66'.repeat(31)}`,
+    '00000000-0000-4000-8000-000000000000',
     '127.0.0.1:1',
     1,
     2 ** 20,
