@@ -105,6 +105,9 @@ it('a burst of versions is not read for the record, and an operator key and a re
   store.operatorKeys.authorise({ fingerprint: 'ab'.repeat(32), label: 'laptop' });
   await burst(2);
   await expectRecorded({ operatorKeys: [{ label: 'laptop' }] });
+  store.operatorKeys.setUnconfirmed(['ab'.repeat(32)]);
+  await pass(400);
+  await expectRecorded({ unconfirmedKeys: ['ab'.repeat(32)] });
   store.commitPayloadUnflushed({ ...payloadCommit(seq + 1), revokesUs: true });
   await pass(400);
   await expectRecorded({ way: { isRevoked: true } });

@@ -255,5 +255,12 @@ function decisionsIn(content: Content | null, extension: StoreExtension | undefi
   if (!hasLocalState(node)) return node?.is ?? '';
   const way = 'way' in node ? node.way : null;
   const place = way && [way.groveId, way.isRevoked, way.confirmed.line, way.targets.length > 0];
-  return JSON.stringify([node.is, place, extension?.decisionsIn(node), node.operatorKeys, node.machineId]);
+  return JSON.stringify([
+    node.is,
+    place,
+    extension?.decisionsIn(node),
+    node.operatorKeys,
+    node.unconfirmedKeys,
+    node.machineId,
+  ]);
 }
