@@ -15,7 +15,7 @@ const definition = `app: till
 user: root
 params: [{name: password, secret: true}]
 follow: {password: till-password}
-render: [{target: /etc/till.conf, template: "{{password}}"}]
+render: [{target: /etc/till.conf, template: "{{password}}", mode: "0600"}]
 restart: {unit: till.service}
 confirm: false
 `;

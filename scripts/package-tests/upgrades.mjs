@@ -1,7 +1,7 @@
 /** Machines that run the last release install this build's package. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { released } from '../releases.mjs';
@@ -84,6 +84,8 @@ export function packReleased(deb, place) {
   execFileSync('tar', ['--extract', '--no-same-owner', '--file', archive, '--directory', grove]);
   // The archive has the plain modules, and no bundles.
   replaceIn(join(tree, 'usr/bin/seedling-ctl'), /seedling-ctl\.cjs/, 'seedling-ctl.js');
+  mkdirSync(join(grove, 'dist/src/helper'));
+  symlinkSync('../deploy/helper/seedling-helper.js', join(grove, 'dist/src/helper/seedling-helper.js'));
   writeFileSync(join(tree, 'usr/libexec/seedling-write-caches'), '#!/bin/sh\n');
   useOwnPackaging(tree);
   replaceIn(join(tree, 'DEBIAN/control'), /^Version: .*$/m, `Version: ${released}-1`);
