@@ -4,7 +4,13 @@
  */
 import { hash, type KeyObject } from 'node:crypto';
 import type { Signer } from '../ports/signer.ts';
-import { type Agree, agreementSecret, publicKeyRefusal, signatureRefusal } from '../protocol/index.ts';
+import {
+  type Agree,
+  agreementSecret,
+  payloadBytesMax,
+  publicKeyRefusal,
+  signatureRefusal,
+} from '../protocol/index.ts';
 import { type Ed25519Library, seedOf, type VerifyWithKey } from './ed25519-library.ts';
 import { loadLibsodium } from './libsodium.ts';
 import { nodeAgreement, nodeSealing } from './node-sealing.ts';
@@ -23,6 +29,9 @@ interface KeyPair {
 /** Parsed public keys kept, enough for the reports of all members of a large grove. */
 const parsedKeysMax = 2_048;
 
+/** Hashing is most of the work on a version above the default size. OpenSSL hashes it fastest, and does not copy it. */
+const isLong = (message: Uint8Array) => message.length > payloadBytesMax;
+
 /** Verifies signatures of any node. */
 export function createVerifier(library = fastestLibrary()): Signer['verify'] {
   const parsedKeys = new Map<string, VerifyWithKey | null>();
@@ -31,7 +40,7 @@ export function createVerifier(library = fastestLibrary()): Signer['verify'] {
   const parsedKey = (publicKey: string): VerifyWithKey | null => {
     const known = parsedKeys.get(publicKey);
     if (known !== undefined) return known;
-    const parsed = publicKeyRefusal(publicKey) === null ? library.verifyWith(publicKey) : null;
+    const parsed = publicKeyRefusal(publicKey) === null ? verifierOf(publicKey, library) : null;
     const oldest = parsedKeys.keys().next();
     if (parsedKeys.size >= parsedKeysMax && oldest.done !== true) parsedKeys.delete(oldest.value);
     parsedKeys.set(publicKey, parsed);
@@ -44,14 +53,26 @@ export function createVerifier(library = fastestLibrary()): Signer['verify'] {
   };
 }
 
+function verifierOf(publicKey: string, library: Ed25519Library): VerifyWithKey {
+  const ofShort = library.verifyWith(publicKey);
+  let ofLong: VerifyWithKey | undefined;
+  return (signature, message) => {
+    if (!isLong(message)) return ofShort(signature, message);
+    ofLong ??= openssl.verifyWith(publicKey);
+    return ofLong(signature, message);
+  };
+}
+
 export function createNodeSigner(identity: KeyPair, library = fastestLibrary()): Signer {
   const sign = library.signWith(identity.privateKey);
+  const signShort = (message: Uint8Array) =>
+    isVersion(message) ? signVersion(message, identity.privateKey) : sign(message);
   let agree: Agree | null = null;
   return {
     publicKey: identity.publicKey,
     fingerprint: identity.fingerprint,
     sign: (message) =>
-      (isVersion(message) ? signVersion(message, identity.privateKey) : sign(message)).toString('hex'),
+      (isLong(message) ? openssl.signWith(identity.privateKey) : signShort)(message).toString('hex'),
     verify: createVerifier(library),
     agree: (publicKey) => {
       agree ??= nodeAgreement(agreementSecret(seedOf(identity.privateKey)));

@@ -1,5 +1,5 @@
 /**
- * Signs versions with `@noble/ed25519`. It takes about a millisecond, which a publish can afford. Every node signs reports all
+ * Signs versions of the default size with `@noble/ed25519`. It takes about a millisecond, which a publish can afford. Every node signs reports all
  * day, so those stay with the native library. Ed25519 is deterministic: both give the same signature.
  */
 import { hash, type KeyObject } from 'node:crypto';
@@ -7,7 +7,7 @@ import { hashes, sign } from '@noble/ed25519';
 import { memoized, signatureDomains } from '../protocol/index.ts';
 import { seedOf } from './ed25519-library.ts';
 
-// A signature hashes the payload twice, and a payload can have megabytes.
+// A signature hashes the payload twice.
 hashes.sha512 = (message) => hash('sha512', message, 'buffer');
 
 const versionDomain = Buffer.from(signatureDomains.payload);

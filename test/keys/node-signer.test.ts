@@ -33,6 +33,14 @@ describe.each(ed25519Libraries)('the node signer with $name', ({ library }) => {
     expect(signer.verify(signature, message, createEphemeralIdentity().publicKey)).toBe(false);
   });
 
+  it('signs and verifies a long message as the plain implementation does', () => {
+    const long = Buffer.alloc(300_000, 'a payload');
+    const signature = signer.sign(long);
+    expect(verifyEd25519(signature, long, signer.publicKey)).toBe(true);
+    expect(signer.verify(signature, long, signer.publicKey)).toBe(true);
+    expect(signer.verify(signature, long.subarray(1), signer.publicKey)).toBe(false);
+  });
+
   // t[verify identity.strict-verify]
   it('refuses a signature whose S is not reduced', () => {
     const signature = signer.sign(message);
