@@ -15,6 +15,7 @@ import type { Change, Payload } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { baseOfChange } from './base-of-change.ts';
 import type { CachedPayload } from './payload-cache.ts';
+import { isPreviewedOn } from './preview-change.ts';
 import { leaderSealer } from './secret-sealer.ts';
 
 /** So many keys take some 20 ms. */
@@ -38,7 +39,8 @@ interface PlannedDraft {
  * Yields whenever the event loop should have a turn, which is never for few keys in a small grove.
  */
 export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDraft): Generator<void> {
-  yield* prepareOn(needs, base, planned);
+  if (planned.leavesOut === true || !isPreviewedOn(base, planned.change))
+    yield* prepareOn(needs, base, planned);
   // Serve the links before the draft and the commit, which block the event loop longest.
   if (isLarge(base)) yield;
 }
