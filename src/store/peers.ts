@@ -9,6 +9,7 @@ import { type Writes, write } from './write-needs.ts';
 type PeerColumns = Omit<PeerRow, 'addresses'> & { readonly addresses: string };
 
 export interface PeersTable extends Pick<GroveStore, 'peers'>, Writes<'savePeers'> {
+  reachedPeers(): readonly PeerRow[];
   /**
    * Part of a payload's transaction: members get rows with their labels. Removed ones lose the label, and keep their
    * addresses for the case that they are invited again.
@@ -18,10 +19,16 @@ export interface PeersTable extends Pick<GroveStore, 'peers'>, Writes<'savePeers
 }
 
 export function peersTable({ durable, relaxed }: Connections): PeersTable {
-  const select = relaxed.prepare<PeerColumns>(
-    `SELECT fingerprint, label, addresses_json AS addresses, last_seen_at AS lastSeenAt,
-       last_connected_at AS lastConnectedAt FROM grove_peers ORDER BY fingerprint`,
-  );
+  const reader = (condition: string) => {
+    const select = relaxed.prepare<PeerColumns>(
+      `SELECT fingerprint, label, addresses_json AS addresses, last_seen_at AS lastSeenAt,
+         last_connected_at AS lastConnectedAt FROM grove_peers ${condition} ORDER BY fingerprint`,
+    );
+    return () =>
+      select
+        .all()
+        .map((row) => ({ ...row, addresses: parseJson<AddressRow[]>(row.addresses, relaxed.path) }));
+  };
   const upsert = relaxed.prepare(
     `INSERT INTO grove_peers (fingerprint, label, addresses_json, last_seen_at, last_connected_at)
      VALUES (@fingerprint, @label, @addresses, @lastSeenAt, @lastConnectedAt)
@@ -37,10 +44,8 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
   const count = relaxed.prepare<{ readonly rows: number }>('SELECT count(*) AS rows FROM grove_peers');
 
   return {
-    peers: () =>
-      select
-        .all()
-        .map((row) => ({ ...row, addresses: parseJson<AddressRow[]>(row.addresses, relaxed.path) })),
+    peers: reader(''),
+    reachedPeers: reader("WHERE addresses_json != '[]' OR last_connected_at IS NOT NULL"),
     // g[impl store.address-book]
     savePeers: write(['droppable', 'recovery-file'], (rows) => {
       relaxed.write(() => {

@@ -6,6 +6,19 @@ export interface Range {
   readonly end: number;
 }
 
+/** Where the entries of a value begin, and where a further one would, counted from `offset`. */
+export interface Layout {
+  readonly offset: number;
+  readonly starts: readonly number[];
+}
+
+const layouts = new WeakMap<Uint8Array, ReadonlyMap<number, Layout>>();
+
+/** Spares `entriesOf` reading megabytes that were just printed. The keys are the starts of ranges. */
+export function rememberLayouts(canonical: Uint8Array, known: ReadonlyMap<number, Layout>): void {
+  layouts.set(canonical, known);
+}
+
 const quote = 0x22;
 const backslash = 0x5c;
 const comma = 0x2c;
@@ -21,6 +34,8 @@ const closeBracket = 0x5d;
 export function entriesOf(canonical: Uint8Array, range: Range, part = range): readonly Range[] {
   const last = range.end - 1;
   if (canonical[last] !== closeBrace && canonical[last] !== closeBracket) return [];
+  const layout = layouts.get(canonical)?.get(range.start);
+  if (layout !== undefined) return entriesByLayout(layout, part);
   const entries: Range[] = [];
   let depth = 0;
   let start = range.start;
@@ -37,6 +52,16 @@ export function entriesOf(canonical: Uint8Array, range: Range, part = range): re
     }
   }
   if (start < last && start <= part.end && last >= part.start) entries.push({ start, end: last });
+  return entries;
+}
+
+function entriesByLayout({ offset, starts }: Layout, part: Range): readonly Range[] {
+  const entries: Range[] = [];
+  for (let index = 1; index < starts.length; index += 1) {
+    const start = offset + (starts[index - 1] ?? 0);
+    const end = offset + (starts[index] ?? 0) - ','.length;
+    if (start <= part.end && end >= part.start) entries.push({ start, end });
+  }
   return entries;
 }
 

@@ -25,7 +25,7 @@ function readPrinted(text: string | null, limits: Limits): JsonObject | null {
 }
 
 /** With sorted fields and whole numbers the platform prints the canonical text, many times faster. */
-function reprint(value: Json): string {
+export function reprint(value: Json): string {
   return isInOrder(value) ? JSON.stringify(value) : canonicalText(value);
 }
 

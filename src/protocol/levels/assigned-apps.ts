@@ -2,15 +2,16 @@
 
 import { memoized } from '../memoized.ts';
 import { appOfParam, readSignedApp, type SignedApp } from '../payload/signed-app.ts';
-import type { Payload, Value } from '../types.ts';
+import type { Member, Payload, Value } from '../types.ts';
 import { likenessIn, valuesOf } from './member-values.ts';
 import { withOnly } from './narrowed.ts';
+import { allValues, differenceOf } from './places.ts';
 
 const isApp = ({ kind }: Value) => kind === 'app';
 
 /** Also true for an empty value. */
-export function usesApps({ params, values = [], trial }: Payload): boolean {
-  return params.some(isApp) || values.some(isApp) || trial?.set.some(isApp) === true;
+export function usesApps(payload: Payload): boolean {
+  return appValues(payload).length > 0;
 }
 
 /** The values of the kind `app` on all levels and in the trial. */
@@ -45,6 +46,16 @@ function lookupIn(payload: Payload): (fingerprint: string) => AssignedApps {
     byLikeness.set(likeness, apps);
     return apps;
   };
+}
+
+/** The members of `after` that may have other apps than before. Most changes leave apps and groups alone, and then there are none. */
+export function mayGetOtherApps(before: Payload, after: Payload): readonly Member[] {
+  if (before.groups !== after.groups || before.trial !== undefined || after.trial !== undefined)
+    return after.members;
+  const names = new Set([...appValues(before), ...appValues(after)].map(({ name }) => name));
+  if (names.size === 0) return [];
+  const { set, unset } = differenceOf(allValues(withOnly(before, names)), allValues(withOnly(after, names)));
+  return set.length + unset.length === 0 ? [] : after.members;
 }
 
 /** By the apps after and before. Members with the same levels share both, so a large grove has few pairs. */

@@ -157,9 +157,10 @@ function editPlainValues(
   const missing = unset.find((place) => valueAt(current, place) === undefined);
   for (const given of set) {
     const { kind } = given;
-    const param = { ...placeOf(given), kind, value: plainValue(kind, given.value) };
-    const before = removed.size > 0 && removed.has(placeKey(param)) ? undefined : valueAt(current, param);
-    if (before?.kind === kind && before.value === param.value && !isSealed(before)) continue;
+    const value = plainValue(kind, given.value);
+    const before = removed.size > 0 && removed.has(placeKey(given)) ? undefined : valueAt(current, given);
+    if (before?.kind === kind && before.value === value && !isSealed(before)) continue;
+    const param = { ...placeOf(given), kind, value };
     const problem = paramProblem(param);
     if (problem !== null) return problem;
     if (before !== undefined && isSealed(before)) return isSecretAlready(param.name);

@@ -33,7 +33,7 @@ export const levelFields = ['groups', 'values', 'trial'] as const;
 /** The typed view, in which members are fingerprints. In the JSON they are positions in `members`, at most five bytes each. */
 export function readLevels(parsed: JsonObject, members: readonly Member[], readParam: ParamReader): Levels {
   if (!usesLevels(parsed)) return {};
-  const groups = readList(parsed.groups, (entry) => readGroup(entry, members));
+  const groups = Array.isArray(parsed.groups) ? readGroups(members)(parsed.groups) : undefined;
   const values = readValues(parsed.values, readParam);
   const trial = readTrial(parsed.trial, members, readParam);
   return withLevels<Levels>(
@@ -79,6 +79,18 @@ function readList<Entry extends Place>(
   }
   return entries;
 }
+
+/** The JSON from which groups were read, if it has nothing else. A payload that keeps its members and groups shares both forms. */
+const groupSources = memoized((_members: readonly Member[]) => new WeakMap<readonly Group[], Json>());
+
+const readGroups = memoized((members: readonly Member[]) =>
+  memoized((list: readonly JsonObject[]) => {
+    const groups = readList(list, (entry) => readGroup(entry, members));
+    if (groups !== undefined && list.every((entry) => Object.keys(entry).length === knownFields.group.length))
+      groupSources(members).set(groups, list);
+    return groups;
+  }),
+);
 
 function readGroup({ name, members: positions }: JsonObject, members: readonly Member[]): Group | null {
   const listed = readPositions(positions, members);
@@ -164,10 +176,11 @@ export function levelsJson(payload: Payload): JsonObject {
   const { groups, values, trial, displaced } = payload;
   const places = positionsIn(payload.members);
   const positions = (members: readonly string[]) => members.map((fp) => places.get(fp) ?? -1);
+  const groupJson = ({ name, members }: Group) => ({ members: positions(members), name });
   const trialJson = (one: Trial) =>
     sorted({ ...one, members: positions(one.members), set: one.set.map(valueJson) });
   return {
-    ...(groups && { groups: groups.map(({ name, members }) => ({ members: positions(members), name })) }),
+    ...(groups && { groups: groupSources(payload.members).get(groups) ?? groups.map(groupJson) }),
     ...(trial && { trial: trialJson(trial) }),
     ...(displaced && { displaced: trialJson(displaced) }),
     ...(values && { values: understood.has(values) ? (values as unknown as Json) : values.map(valueJson) }),
@@ -216,7 +229,7 @@ export function unknownLevels(parsed: JsonObject, view: Levels): readonly string
     if (field === 'groups')
       return entries(parsed.groups).flatMap((group) => unknown(group, knownFields.group));
     if (field === 'values')
-      return entries(parsed.values)
+      return (understood.has(entries(parsed.values)) ? [] : entries(parsed.values))
         .filter((entry) => !understood.has(entry))
         .flatMap(ofValue);
     const trial = parent[field] as JsonObject;

@@ -6,10 +6,18 @@ import { isFingerprint, labelProblem } from '../payload/names.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { run, say, step } from '../problems/wording.ts';
-import type { Group, Payload, Place, Trial, Value } from '../types.ts';
+import type { Payload, Place, Trial, Value } from '../types.ts';
 import { editedGroups, joining } from './level-members.ts';
 import { groupsByMember } from './member-values.ts';
-import { afterTrial, allValues, inPlaceOrder, onLevels, usesLevels, withLevels } from './places.ts';
+import {
+  afterTrial,
+  allValues,
+  firstOfEachKind,
+  inPlaceOrder,
+  onLevels,
+  usesLevels,
+  withLevels,
+} from './places.ts';
 
 /** Stands for a member that has no key yet. */
 const newcomer = '0'.repeat(64);
@@ -18,10 +26,12 @@ const newcomer = '0'.repeat(64);
 /** The first rule that the payload breaks, now or after the promotion of its trials; null when it keeps all. */
 export function levelsProblem(payload: Payload): Refused | null {
   if (!usesLevels(payload)) return null;
-  const values = allValues(payload);
-  const problem = namesProblem(payload) ?? valuesProblem(payload, values);
-  const { trial, displaced } = payload;
+  const { trial, displaced, params, secrets, values: ofLevels = [] } = payload;
+  const telling = allValues({ params, secrets, values: tellingValues(payload.members)(ofLevels) });
+  const problem =
+    namesProblem(payload) ?? valuesProblem(payload, telling) ?? conflictProblem(payload, ofLevels);
   if (problem !== null || trial === undefined) return problem;
+  const values = allValues(payload);
   const running = promotionProblem(payload, values, trial);
   if (running !== null || displaced === undefined) return running;
   // A displaced trial follows the abort of the running one, or its promotion.
@@ -32,7 +42,8 @@ export function levelsProblem(payload: Payload): Refused | null {
 }
 
 function promotionProblem(payload: Payload, values: readonly Value[], trial: Trial): Refused | null {
-  const pending = valuesProblem(payload, afterTrial(values, trial));
+  const promoted = afterTrial(values, trial);
+  const pending = valuesProblem(payload, promoted) ?? conflictProblem(payload, promoted);
   if (pending === null) return null;
   const [which, ...args] =
     trial === payload.displaced ? ['overtaken trial', '--id', `${trial.id}`] : ['trial'];
@@ -119,9 +130,17 @@ function valuesProblem(payload: Payload, values: readonly Value[]): Refused | nu
     }
     first.set(name, other);
   }
-  if (first.size > paramsMax) return tooManyParams(first.size);
-  return conflictProblem(payload, payload.groups ?? [], values);
+  return first.size > paramsMax ? tooManyParams(first.size) : null;
 }
+
+/** The values in which `valuesProblem` may find something: those of groups, and of members only the first of a name and kind. */
+const tellingValues = memoized((members: Payload['members']) =>
+  memoized((values: readonly Value[]) => {
+    const labels = labelsIn(members);
+    const firsts = new Set(firstOfEachKind(values));
+    return values.filter((value) => !labels.has(value.on ?? '') || firsts.has(value));
+  }),
+);
 
 export function tooManyParams(count: number): Refused {
   const message = `that would be ${count} params, at most ${paramsMax} are allowed`;
@@ -129,19 +148,10 @@ export function tooManyParams(count: number): Refused {
 }
 
 /** Two groups of a member may set the same param only if the member has its own value of that param. */
-function conflictProblem(
-  { members }: Payload,
-  groups: readonly Group[],
-  values: readonly Value[],
-): Refused | null {
-  const ofGroups = inPlaceOrder(
-    groups.length < 2
-      ? []
-      : onLevels(
-          values,
-          groups.map(({ name }) => name),
-        ),
-  );
+function conflictProblem({ members, groups = [] }: Payload, values: readonly Value[]): Refused | null {
+  if (groups.length < 2) return null;
+  const levels = groups.map(({ name }) => name);
+  const ofGroups = inPlaceOrder(onLevels(values, levels));
   const contestedBy = new Map<string, readonly Contest[]>();
   for (const [fingerprint, own] of groupsByMember(groups)) {
     if (own.length < 2) continue;

@@ -47,6 +47,19 @@ export function allValues(payload: Pick<Payload, 'params' | 'secrets' | 'values'
   return [...payload.params, ...secretsOf(payload), ...(payload.values ?? [])];
 }
 
+/** The names that have a value on some level, or in the trial. */
+export function valueNames({ params, secrets, values = [], trial }: Payload): ReadonlySet<string> {
+  const firsts = [...params, ...secretsOf({ secrets }), ...firstOfEachKind(values), ...(trial?.set ?? [])];
+  return new Set(firsts.map(({ name }) => name));
+}
+
+/** Leaves out each value that has the name and kind of the one before it. Thousands of members have values of the same few params. */
+export const firstOfEachKind = memoized((values: readonly Value[]) =>
+  values.filter(
+    ({ name, kind }, index) => name !== values[index - 1]?.name || kind !== values[index - 1]?.kind,
+  ),
+);
+
 /** The params that are a secret on some level. */
 export const secretNames = memoized(
   (payload: Payload): ReadonlySet<string> =>
@@ -129,6 +142,9 @@ export function editedList<Entry extends Place>(
     const old = list[positionOf(list, place)];
     if (old !== undefined && !isBefore(place, old)) replaced.add(old);
   }
+  const [only] = set;
+  if (only !== undefined && set.length + unset.length === 1)
+    return list.toSpliced(positionOf(list, only), replaced.size, only);
   return inPlaceOrder([...list.filter((entry) => !replaced.has(entry)), ...set]);
 }
 

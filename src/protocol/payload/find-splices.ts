@@ -51,7 +51,10 @@ function changesIn(bytes: Bytes, pair: Pair): readonly Pair[] {
     changes.push(replaceUpTo(entry.base.start, entry.next.start), changesIn(bytes, entry));
     done = { base: entry.base.end, next: entry.next.end };
   }
-  return [...changes.flat(), ...replaceUpTo(pair.base.end, pair.next.end)];
+  // The common end may have megabytes, and is not compared again.
+  const isInCommonEnd =
+    done.base >= differing.base.end && done.base - differing.base.end === done.next - differing.next.end;
+  return [...changes.flat(), ...(isInCommonEnd ? [] : replaceUpTo(pair.base.end, pair.next.end))];
 }
 
 /** Walks the entries in the differing part once. An entry that goes where another one comes is paired with it, since it was probably edited. */

@@ -2,6 +2,7 @@
  * Reads a payload that was sent as a patch of an earlier one. A change of one param then fits one datagram, whatever the
  * number of members. Offsets count bytes of the canonical form.
  */
+import { joinCanonical } from '../crypto/signing.ts';
 import { joinBytes, utf8Bytes, utf8Length } from '../encoding/bytes.ts';
 import { entriesOf, type Range } from '../encoding/canonical-entries.ts';
 import { sizeOf } from '../encoding/json-size.ts';
@@ -28,7 +29,7 @@ export function applySplices(
   }
   pieces.push(base.subarray(kept));
   const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-  return length > payloadBytesMax ? null : joinBytes(pieces);
+  return length > payloadBytesMax ? null : joinCanonical(pieces);
 }
 
 type Base = { readonly canonical: Uint8Array; readonly payload: JsonObject };

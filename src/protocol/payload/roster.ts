@@ -18,6 +18,7 @@ import {
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
+import { reprint } from '../encoding/read-canonical.ts';
 import { isCount, isObject } from '../encoding/strict-json.ts';
 import { pinsOf, readSuccession, verifyTerms, versionOf } from '../leaders/terms.ts';
 import { isCapacity } from '../limits.ts';
@@ -34,7 +35,7 @@ export interface RosterMessage {
 }
 
 export function signRoster(payload: Payload, signer: Pick<PayloadSigner, 'sign'>): string {
-  return signBytes(signatureDomains.roster, canonicalBytes(rosterOf(payload)), signer);
+  return signBytes(signatureDomains.roster, utf8Bytes(reprint(rosterOf(payload))), signer);
 }
 
 /** The line without its newline; null at the default capacity. */

@@ -4,6 +4,7 @@
  */
 
 import { hexByteAt } from '../encoding/hex.ts';
+import { memoized } from '../memoized.ts';
 
 type Part<Value> = ReadonlyMap<string, Value>;
 
@@ -66,6 +67,12 @@ export class ByFingerprint<Value> {
   toJSON(): { readonly [fingerprint: string]: Value } {
     return Object.fromEntries(this);
   }
+}
+
+/** Lists the entries that `picks` chooses. After a change, it asks again only about the changed parts. */
+export function selection<Value>(picks: (value: Value) => boolean) {
+  const ofPart = memoized((part: Part<Value>) => [...part].filter(([, value]) => picks(value)));
+  return memoized(({ parts }: ByFingerprint<Value>): readonly [string, Value][] => parts.flatMap(ofPart));
 }
 
 function partOf(fingerprint: string, parts: number): number {

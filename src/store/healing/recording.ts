@@ -1,13 +1,15 @@
 /** What the recovery file and the healing need of a database, beyond the port of the store. */
 
 import { recordSerialNote } from '../../ports/index.ts';
-import type { GroveFloor } from '../../ports/store.ts';
+import type { GroveFloor, PeerRow } from '../../ports/store.ts';
 import type { Connection } from '../database.ts';
 import type { GroveTables } from '../grove-tables.ts';
 
 export interface Recording {
   /** Without reading the payload. */
   leads(): boolean;
+  /** The rows of the address book that have an address, or have had a link. */
+  reachedPeers(): readonly PeerRow[];
   /** Of the grove that the node has left last. */
   lastFloor(): GroveFloor | null;
   keepFloor(floor: GroveFloor): void;
@@ -19,11 +21,15 @@ export interface Recording {
   raiseSerial(recorded: number): number;
 }
 
-export function recordingOf(connection: Connection, { membership, floors, notes }: GroveTables): Recording {
+export function recordingOf(
+  connection: Connection,
+  { membership, floors, notes, peers }: GroveTables,
+): Recording {
   const changes = connection.prepare<{ readonly count: number }>('SELECT total_changes() AS count');
   const machine = connection.prepare<{ readonly id: string }>('SELECT machine_id AS id FROM own_machine');
   return {
     leads: () => membership.state()?.role === 'leader',
+    reachedPeers: peers.reachedPeers,
     lastFloor: floors.last,
     keepFloor: (floor) => connection.write(() => floors.keep(floor)),
     machineId: () => machine.get()?.id ?? null,

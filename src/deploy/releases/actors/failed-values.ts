@@ -11,12 +11,14 @@ import {
   allValues,
   differenceOf,
   isSameValue,
+  type KnownReport,
   listedAppsOf,
   meaningOf,
   paramOfApp,
   payloadView,
   placeKey,
   placeOf,
+  type RelayState,
   someOf,
   valuesOf,
   withOnly,
@@ -24,10 +26,9 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload, Value } from '../../../protocol/types.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
-import { blamesAny, isSameFailure, mayFollow, troublesOf } from '../../rules.ts';
+import { blamesAny, isSameFailure, mayFollow, reportsWithTroubles, troublesOf } from '../../rules.ts';
 import { digestIn } from '../../trials/actors/trial-memory.ts';
 import type { DigestedValue } from '../../trials/rules/trial-notes.ts';
-import type { ReportSources } from './release-witnesses.ts';
 
 /** A value that had failed, outside a trial, when a version replaced it. */
 export type FailedInForce = DigestedValue & {
@@ -52,24 +53,22 @@ const earlierReadMax = 5;
 /** The notes that change in the transaction of `after`. */
 export function valueNotesAfter(
   ports: Ports,
-  reportOf: ReportSources['reportOf'],
+  reports: RelayState['known'] | undefined,
   before: Payload | null,
   after: Payload,
 ): NoteChanges {
-  if (before === null) return {};
+  if (before === null || reports === undefined) return {};
   const known = ports.store.note(failedValuesNote);
-  const witnesses = before.members.flatMap(({ fp, label }) => {
-    const report = reportOf(fp)?.report;
-    if (report === undefined || report.seq > before.seq) return [];
-    // A release that fails says nothing about its values.
-    const blamed = (report.apps.failing === 0 ? [] : troublesOf(report))
-      .filter((one) => meaningOf(one).isFailure && !blamesAny(one, [paramOfApp(one.app)]))
-      .flatMap(({ params = [] }) => params);
-    return { fp, label, report, blamed };
-  });
-  const suspects = new Set([...known.map(({ name }) => name), ...witnesses.flatMap(({ blamed }) => blamed)]);
+  const troubled = reportsWithTroubles(reports).flatMap(([, { report }]) => blamedBy(report));
+  const suspects = new Set([...known.map(({ name }) => name), ...troubled]);
   const replaced = gainedValues(after, before, suspects);
   if (replaced.length === 0) return {};
+  const witnesses = before.members.flatMap(({ fp, label }) => {
+    const report = reports.get(fp)?.report;
+    return report === undefined || report.seq > before.seq
+      ? []
+      : { fp, label, report, blamed: blamedBy(report) };
+  });
   witnesses.sort((left, right) => right.report.seq - left.report.seq);
   const hadValue = valueReader(ports, before, suspects);
   let failed = known;
@@ -88,6 +87,13 @@ export function valueNotesAfter(
     failed = [...failed, { ...digested, replacedSeq: after.seq, members, hasRun }];
   }
   return failedValuesNote.of(failed.slice(-failedMax));
+}
+
+/** A release that fails says nothing about its values. */
+function blamedBy(report: KnownReport['report']): readonly string[] {
+  return (report.apps.failing === 0 ? [] : troublesOf(report))
+    .filter((one) => meaningOf(one).isFailure && !blamesAny(one, [paramOfApp(one.app)]))
+    .flatMap(({ params = [] }) => params);
 }
 
 /** The values of `names` that a member has in `to` and not in `from`, trials aside. A value on another level may have hidden them. */

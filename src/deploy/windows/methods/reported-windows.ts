@@ -9,6 +9,7 @@ import {
   describePlaces,
   getOrInsert,
   isSealed,
+  type KnownReport,
   type ListedApp,
   listedAppsOf,
   listsName,
@@ -145,7 +146,11 @@ export function unclearHoursAdvice(parts: DeployView, payload: Payload): readonl
 
 /** By the table of reports, which is immutable. Each publish asks several times. */
 const windowsOfAll = memoized((known: ReturnType<typeof knownReports>['known']) => [
-  ...new Set([...known].flatMap(([, heard]) => windowParamsOf(heard.report))),
+  ...new Set(known.parts.flatMap(windowsOfPart)),
+]);
+
+const windowsOfPart = memoized((part: ReadonlyMap<string, KnownReport>) => [
+  ...new Set([...part.values()].flatMap(({ report }) => windowParamsOf(report))),
 ]);
 
 /** The params that the apps of any member have as their window. */
