@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- [--quick | --long] [--record] [NAME...]` runs the named benches, or all, and writes bench/results/partial.*.
  * With `--record`, each bench also replaces its own section of `latest.*` as soon as it ends.
- * `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines` or `scale`. `--released DIR` takes a built checkout of the release.
+ * `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines`, `scale` or `watch`. `--released DIR` takes a built checkout of the release.
  */
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -26,6 +26,12 @@ const benches = {
   convergence: async (settings, log) =>
     (await import('./convergence/bench.mjs')).benchConvergence(
       { ...settings.group, ...settings.convergence },
+      log,
+      values.part,
+    ),
+  watch: async (settings, log) =>
+    (await import('./watch/bench.mjs')).benchWatch(
+      { ...settings.group, ...settings.watch },
       log,
       values.part,
     ),
@@ -78,6 +84,7 @@ const besideRelease = [
   'apps',
   'convergence',
   'lossy',
+  'watch',
   'files',
   'lines',
   'traffic',

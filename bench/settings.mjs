@@ -71,6 +71,13 @@ export const long = {
     /** Two rounds give 200 samples, so that the 99th percentile is not the slowest one. */
     lossy: { sizes: [16], publishes: 100, link: { delayMs: 20, lossPercent: 1 } },
   },
+  watch: {
+    programs: 5,
+    documentBytes: 16,
+    settleMs: 1_000,
+    loopback: { rounds: 2, warmUps: 20, publishes: 80, gapMs: 50 },
+    line: { rounds: 1, warmUps: 5, publishes: 100, gapMs: 50, link: { delayMs: 150, lossPercent: 3 } },
+  },
   lines: {
     /** `delayMs` is half of the round trip, and the loss is that of each way. `thin` runs only when it is named. */
     lines: {
@@ -211,6 +218,11 @@ export const quick = {
     busyMs: 12_000,
     changes: 5,
     catchUp: { ...long.field.catchUp, offMs: 20_000, afterMs: 5_000 },
+  },
+  watch: {
+    ...long.watch,
+    loopback: { ...long.watch.loopback, rounds: 1, warmUps: 5, publishes: 20 },
+    line: { ...long.watch.line, publishes: 10 },
   },
   lines: { ...long.lines, windowMs: 90_000, seldomMs: 20_000, joins: 1, arrivalLimitMs: 120_000 },
   traffic: { ...long.traffic, sizes: [16], idleMs: 60_000 },

@@ -13,7 +13,8 @@ import { openNamespace, whyNoNamespace } from '../network/namespace.mjs';
 import { groupsTable } from './groups-table.mjs';
 
 /** What grove's median may be at most, as a share of another system's, by group size. */
-const ratiosMax = { gossipsub: { 3: 1.4, 16: 0.75, 50: 0.5 } };
+const buildsRatiosMax = { [released]: { 16: 0.85, 50: 0.85 } };
+const ratiosMax = { gossipsub: { 3: 1.4, 16: 0.75, 50: 0.5 }, ...buildsRatiosMax };
 const lossyRatiosMax = { gossipsub: { 16: 0.7 } };
 const appsRatiosMax = { [released]: { 16: 1 } };
 
@@ -57,7 +58,7 @@ async function benchBuilds(settings, log) {
   });
   return {
     title: 'Convergence of two builds',
-    tables: [groupsTable(results, { ratiosMax: {} })],
+    tables: [groupsTable(results, { ratiosMax: buildsRatiosMax })],
     notes: [
       `${released} runs first in the odd rounds, and last in the even ones.`,
       ...byRound,

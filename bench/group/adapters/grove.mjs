@@ -1,6 +1,7 @@
 /**
  * Our node, of today or of the release, as a node under test: the daemon's own bundles and settings of V8, in this process. With
- * `settings.withApps` each member has an app that follows the document, and holds the document when that app has it.
+ * `settings.withApps` each member has an app that follows the document, and holds the document when that app has it. With
+ * `settings.asPrograms` the node is that of an ordinary program, which calls `node.request` and `node.watch`.
  */
 import { fileOf } from '../../lib/builds.mjs';
 import { nowNs } from '../../lib/time.mjs';
@@ -13,8 +14,9 @@ const bulkParamBytesMax = 50_000;
 /** A process runs nodes of one build. */
 let loaded;
 
-async function load(build) {
+async function load(build, { asPrograms }) {
   const daemon = (path) => import(fileOf(build, `src/daemon/${path}.js`));
+  if (asPrograms) return daemon('index');
   (await import(fileOf(build, 'src/heap/index.js'))).keepHeapSmall();
   // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
   const node = await daemon('index');
@@ -22,7 +24,7 @@ async function load(build) {
 }
 
 export async function createNode({ system, index, directory, settings }) {
-  loaded ??= load(system);
+  loaded ??= load(system, settings);
   const { startNode, compileAtFirstRun } = await loaded;
   const arrival = settings.withApps ? 'ParamSet' : 'grove.payload-applied';
   let handler = () => {};
@@ -51,6 +53,11 @@ export async function createNode({ system, index, directory, settings }) {
         quic: carrier !== 'tcp',
         tcp: carrier !== 'quic',
       });
+      const info = { fingerprint: node.endpoint.fingerprint, address: node.endpoint.listening[0] };
+      if (settings.asPrograms) {
+        if (index > 0) node.watch(param, (value) => value !== undefined && handler(markerOf(value), nowNs()));
+        return info;
+      }
       compileAtFirstRun();
       events = node.control.subscribe(null, (delivery) => {
         const atNs = nowNs();
@@ -60,7 +67,7 @@ export async function createNode({ system, index, directory, settings }) {
         return true;
       });
       tell(nowNs()); // what it held from before
-      return { fingerprint: node.endpoint.fingerprint, address: node.endpoint.listening[0] };
+      return info;
     },
     async found(infos) {
       const { grove_id: groveId, leader_fp: leaderFingerprint } = await execute({
@@ -93,6 +100,11 @@ export async function createNode({ system, index, directory, settings }) {
     },
     async publish(marker, bulkBytes = 0) {
       const value = createDocument(marker, settings.documentBytes);
+      if (settings.asPrograms) {
+        const answer = await node.request('/grove/params/set', { name: param, value });
+        if (!answer.ok) throw new Error(answer.reason.message);
+        return;
+      }
       await execute({
         type: 'change',
         change: {

@@ -26,7 +26,7 @@ export async function benchDailyWork({ members: [, sites], commands, publishes }
     backups: () => measureBackups(root),
     line: () => (noNamespace === null ? measureSlowLine(root, { sites, kbits }) : null),
     small: () => measureSmallGrove(root, builds, publishes),
-    many: () => measureSmallGrove(root, builds, publishes / 10, 1_000),
+    many: () => measureSmallGrove(root, builds, publishes / 10, { paramsCount: 1_000 }),
   };
   const data = {};
   try {
@@ -57,8 +57,6 @@ function tablesOf(
       [
         changeRow('`apply` of one changed value, command and leader', 'applyMs'),
         changeRow("the same, first after the leader's start", 'firstApplyMs'),
-        changeRow('`set` of a shared value, leader', 'setMs'),
-        changeRow("`set` of a site's value, leader", 'setOwnMs'),
         ...['leader', 'member'].map((node, index) =>
           ratioRow(`a publish in a grove of two, ${node}`, small[0][index], small[1][index], 1.03),
         ),

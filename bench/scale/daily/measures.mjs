@@ -19,11 +19,8 @@ export function measureChanges(root, build, repeats) {
   return withFleet(root, { build }, async (fleet) => {
     await startLinked(fleet);
     const applies = await inRounds(1 + repeats, (round) => costOf(fleet, applyOne(fleet, round)));
-    const sets = await inRounds(repeats, (round) => costOf(fleet, setShared(round)));
-    const ownSets = await inRounds(repeats, (round) => costOf(fleet, setOwn(round)));
     const [firstApplyMs, ...laterMs] = applies.map(({ commandMs, leaderMs }) => commandMs + leaderMs);
-    const [setMs, setOwnMs] = [sets, ownSets].map((costs) => median(costs.map(({ leaderMs }) => leaderMs)));
-    return { firstApplyMs, applyMs: median(laterMs), setMs, setOwnMs };
+    return { firstApplyMs, applyMs: median(laterMs) };
   });
 }
 
@@ -122,8 +119,8 @@ filter add dev lo parent 1: protocol ip u32 match ip sport ${source} 0xffff matc
   execFileSync(command, [...enter, 'tc', '-batch', '-'], { input });
 }
 
-const setShared = (round) => ['set', 'ntp-server', `ntp-${round}.example.org`, '--accept=holding'];
-const setOwn = (round) => [
+export const setShared = (round) => ['set', 'ntp-server', `ntp-${round}.example.org`, '--accept=holding'];
+export const setOwn = (round) => [
   'set',
   'site-name',
   `set-${round}.example.org`,
@@ -133,7 +130,7 @@ const setOwn = (round) => [
 ];
 
 /** Changes the first site's name in the file, and returns the command that applies it. */
-function applyOne({ paramsFile }, round) {
+export function applyOne({ paramsFile }, round) {
   const text = readFileSync(paramsFile, 'utf8');
   writeFileSync(paramsFile, text.replace(/site-name: .*/, `site-name: applied-${round}.example.org`));
   return ['apply', paramsFile, '--accept=holding'];

@@ -1,4 +1,4 @@
-/** A publish in a grove of two, in several builds. They take turns, so that a busy machine slows all alike. */
+/** A publish in a small grove, in several builds. They take turns, so that a busy machine slows all alike. */
 import { join } from 'node:path';
 import { formGrove, startDaemon } from '../../lib/daemon.mjs';
 import { processorNs } from '../../lib/process-cost.mjs';
@@ -6,8 +6,13 @@ import { sleep } from '../../lib/time.mjs';
 
 const gapMs = 30;
 
-/** For each build, the mean processor time of its leader and of its member, in milliseconds. */
-export async function measureSmallGrove(root, builds, publishes, paramsCount = 1) {
+/** For each build, the mean processor time of each node, in milliseconds. The leader comes first. `standing`: the params of the grove. */
+export async function measureSmallGrove(
+  root,
+  builds,
+  publishes,
+  { paramsCount = 1, size = 2, standing = 1 } = {},
+) {
   const names = Array.from({ length: paramsCount }, (_, index) => `param-${index}`);
   const groves = builds.map(() => []);
   const usedMs = () => groves.map((nodes) => nodes.map(({ pid }) => processorNs(pid) / 1e6));
@@ -22,9 +27,15 @@ export async function measureSmallGrove(root, builds, publishes, paramsCount = 1
   };
   try {
     for (const [index, nodes] of groves.entries()) {
-      for (const name of ['leader', 'member'])
-        nodes.push(await startDaemon(join(root, `small-${paramsCount}-${index}-${name}`), [], builds[index]));
+      for (let node = 0; node < size; node += 1)
+        nodes.push(await startDaemon(join(root, `small-${paramsCount}-${index}-${node}`), [], builds[index]));
       await formGrove(nodes);
+      for (let param = 1; param < standing; param += 1)
+        await nodes[0].ask('/grove/params/set', {
+          name: `param-${param}`,
+          value: 'standing',
+          accept: ['holding'],
+        });
     }
     await publish(publishes / 5);
     const before = usedMs();

@@ -1,0 +1,90 @@
+/** What one change costs, beside the release. Each build runs a fleet of its own, and they take turns, so that a busy machine slows both alike. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { builds, released } from '../../lib/builds.mjs';
+import { figure, table, verdict } from '../../lib/report.mjs';
+import { sleep } from '../../lib/time.mjs';
+import { buildFleet, startLinked, withFleet } from './fleet.mjs';
+import { applyOne, setOwn, setShared } from './measures.mjs';
+import { measureSmallGrove } from './small-grove.mjs';
+
+/** A node flushes, reports and writes its record within this time. */
+const settleMs = 1_500;
+const warmUps = 2;
+
+const setUnfollowed = (round) => ['set', 'note', `note-${round}`, '--accept=holding'];
+
+/** Returns a section of the report. */
+export async function benchOneChange({ members: [, sites], repeats, commands, publishes }, log) {
+  const root = mkdtempSync(join(tmpdir(), 'change-'));
+  try {
+    log(`scale: building two fleets of ${sites} sites`);
+    const roots = builds.map((build) => join(root, build));
+    const fill = ({ leader }) => leader.ctl(...setUnfollowed('first'));
+    await Promise.all(roots.map((one) => buildFleet(one, sites, released, { fill })));
+    const data = await measureFleets(roots, builds, { repeats, commands });
+    log('scale: five daemons');
+    const small = await measureSmallGrove(root, builds, publishes / 5, { size: 5, standing: 10 });
+    data.small = small.map((nodes) => nodes.reduce((sum, ms) => sum + ms));
+    const notes = [
+      `One change: processor time through the command line and the ${settleMs} ms after it, the mean of ${repeats}, or ${commands} for \`apply\`. The five daemons are summed.`,
+    ];
+    return { tables: [tableOf(sites, data)], notes, data };
+  } finally {
+    rmSync(root, { recursive: true, force: true });
+  }
+}
+
+/** For each kind of change, the mean processor times of the `leader` and the `member` of each build. */
+export function measureFleets([oneRoot, otherRoot], [one, other], { repeats, commands }) {
+  return withFleet(oneRoot, { build: one }, (first) =>
+    withFleet(otherRoot, { build: other }, async (second) => {
+      const fleets = [first, second];
+      await Promise.all(fleets.map((fleet) => startLinked(fleet)));
+      return {
+        shared: await costsOf(fleets, repeats, setShared),
+        own: await costsOf(fleets, repeats, setOwn),
+        unfollowed: await costsOf(fleets, repeats, setUnfollowed),
+        apply: await costsOf(fleets, commands, (round, fleet) => applyOne(fleet, round)),
+      };
+    }),
+  );
+}
+
+async function costsOf(fleets, repeats, wordsOf) {
+  const usedMs = (node) => fleets.map((fleet) => fleet[node].usedMs);
+  const change = async (from, count) => {
+    for (let round = from; round < from + count; round += 1) {
+      for (const fleet of round % 2 === 0 ? fleets : fleets.toReversed())
+        await fleet.leader.ctl(...wordsOf(round, fleet));
+      await sleep(settleMs);
+    }
+    await Promise.all(fleets.flatMap(({ leader, member }) => [leader.rest(), member.rest()]));
+  };
+  await change(0, warmUps);
+  const before = { leader: usedMs('leader'), member: usedMs('member') };
+  await change(warmUps, repeats);
+  const mean = (node) => usedMs(node).map((ms, index) => (ms - before[node][index]) / repeats);
+  return { leader: mean('leader'), member: mean('member') };
+}
+
+function tableOf(sites, { shared, own, unfollowed, apply, small }) {
+  const rows = [
+    ['a shared `set`, leader', shared.leader, 0.5],
+    ["one site's `set`, leader", own.leader, 0.5],
+    ['a value that no app follows, leader', unfollowed.leader, 0.6],
+    ['the same, member', unfollowed.member, 0.6],
+    ['`apply` with one changed value, leader', apply.leader, 0.5],
+    ['a change among five daemons with ten params', small, 1],
+  ];
+  return table(
+    [`one change with ${sites} sites`, `${released} (ms)`, 'grove (ms)', 'ratio'],
+    rows.map(([name, [base, ms], atMost]) => [
+      name,
+      figure(base),
+      figure(ms),
+      `${figure(ms / base)} ${verdict(ms / base, { atMost })}`,
+    ]),
+  );
+}
