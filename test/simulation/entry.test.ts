@@ -192,3 +192,19 @@ it('starts a node right after its stop, and lists the steps that have nothing to
     { index: 6, reason: 'n2 is down' },
   ]);
 });
+
+it('says of a version that a takeover has undone that it never reached everybody', () => {
+  const { versions } = simulate({
+    nodes: 3,
+    seed: 1,
+    plan: [
+      { at: 0, do: 'standby', node: 1 },
+      { at: 5_000, do: 'partition', parts: [[0], [1, 2]] },
+      { at: 5_100, do: 'publish', value: 'lost' },
+      { at: 90_000, do: 'take-over', node: 1 },
+      { at: 150_000, do: 'publish', value: 'kept' },
+    ],
+  });
+  const reached = versions.map(({ everywhereAt }) => everywhereAt !== null);
+  expect(reached.slice(0, 4)).toEqual([true, false, true, true]);
+});

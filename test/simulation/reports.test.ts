@@ -29,8 +29,8 @@ const result: RunResult = resultOf(played, { scenario: null, wallMs: 1_234, rssB
 describe('the result of a run', () => {
   it('does not count a node that was down at a publish, and caught up later', () => {
     const book = new SpreadBook(3);
-    book.published(2, { asked: 0, stored: 1 }, new Set([0, 1]));
-    for (const node of [0, 1, 2]) book.applied(2, node, 10 * node + 1);
+    book.published({ seq: 2, hash: 'a' } as never, { asked: 0, stored: 1 }, new Set([0, 1]));
+    for (const node of [0, 1, 2]) book.applied(2, null, node, 10 * node + 1);
     expect(book.all.map(spreadTimes)).toMatchObject([{ reached: 2, expected: 2, all_ms: 10 }]);
   });
 

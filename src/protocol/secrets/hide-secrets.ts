@@ -2,6 +2,7 @@
  * Hides the values of secrets in a text, such as an error or the output of a command. The text may have a value in quotes or with
  * escapes, so every form that `quoting.ts` can write is hidden.
  */
+import { base64nopad } from '@scure/base';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { decodedBytes, writtenForms } from '../encoding/quoting.ts';
 import { readRecord, textsInRecord } from '../payload/records.ts';
@@ -15,6 +16,7 @@ export const secretLineCharactersMin = 8;
 const secretFieldCharactersMin = 4;
 /** Any password of four letters is valid base64, and its three bytes would be found in other text by chance. */
 const decodedBytesMin = 4;
+const tokenCharactersMin = 20;
 /** Bounds the size of a pattern. A longer secret is found only in the forms that helpers write. */
 const escapedCharactersMax = 1_024;
 
@@ -25,7 +27,49 @@ export function secretForms(secrets: readonly string[], lineCharactersMin = 1): 
     withLines(secret, lineCharactersMin).flatMap(writtenForms),
   );
   const decoded = decodedForms(secrets, (bytes) => new TextDecoder().decode(bytes), lineCharactersMin);
-  return [...new Set([...forms, ...decoded])].filter((form) => form !== '');
+  const encoded = [...withFields(secrets), ...secrets.flatMap(passwordsOfAddress)].flatMap(base64Forms);
+  return [...new Set([...forms, ...decoded, ...encoded])].filter((form) => form !== '');
+}
+
+/**
+ * A secret within a longer text in base64, such as `user:password` of Basic authentication, begins at one of three places of a group
+ * of bytes. For each, these are the characters that the secret alone decides, and those with which the text ends if the secret does.
+ */
+function base64Forms(secret: string): readonly string[] {
+  const bytes = utf8Bytes(secret);
+  if (bytes.length < decodedBytesMin) return [];
+  const forms = [0, 1, 2].flatMap((offset) => {
+    const shifted = new Uint8Array(offset + bytes.length);
+    shifted.set(bytes, offset);
+    const text = base64nopad.encode(shifted);
+    const [start, end] = [Math.ceil((offset * 8) / 6), Math.floor((shifted.length * 8) / 6)];
+    const inner = text.slice(start, end);
+    // The command `base64` breaks its lines.
+    const lines = offset === 0 ? (inner.match(/.{8,76}/g) ?? []).slice(0, secretLinesMax) : [];
+    return [inner, text.slice(start), ...lines];
+  });
+  return [...forms, ...forms.map((form) => form.replaceAll('+', '-').replaceAll('/', '_'))];
+}
+
+/** The password of an address as it is written and as it is meant, and the address's tokens. Empty for a text that is no address with a password. */
+export function passwordsOfAddress(secret: string): readonly string[] {
+  if (!/^[a-z][a-z0-9+.:-]{0,40}:\/\/\S+$/i.test(secret)) return [];
+  const [, user = '', password] = /^[^/]+\/\/([^/:]*):(.+)@/.exec(secret) ?? [];
+  const fields = [...secret.matchAll(/[?&;]([\w-]{0,40}(?:pass|pwd|token|secret|key)\w{0,40})=([^&;]+)/gi)];
+  if (password === undefined && !fields.some(([, name = '']) => /pass|pwd/i.test(name))) return [];
+  // Some services take a token as the user, and any password.
+  const parts = [
+    password ?? [],
+    user.length >= tokenCharactersMin ? user : [],
+    fields.map(([, , value = '']) => value),
+  ];
+  return [...new Set(parts.flat().flatMap((part) => [part, withoutEscapes(part)]))];
+}
+
+function withoutEscapes(text: string): string {
+  const bytesOf = (escapes: string) =>
+    Uint8Array.from(escapes.split('%').slice(1), (hex) => Number.parseInt(hex, 16));
+  return text.replace(/(?:%[\da-f]{2})+/gi, (escapes) => new TextDecoder().decode(bytesOf(escapes)));
 }
 
 /** The bytes that `from-base64` makes of secrets, read by `toText`: whole and line by line. */

@@ -3,9 +3,12 @@
  * sent.
  */
 
+import type { VersionId } from '../../protocol/types.ts';
+
 /** One payload on its way. */
 export interface Spread {
   readonly seq: number;
+  readonly hash: string;
   /** When the leader's change was asked for. */
   readonly askedAt: number;
   /** When the leader stored the payload. */
@@ -39,7 +42,11 @@ export interface SpreadTimes {
 
 export class SpreadBook {
   readonly #nodes: number;
-  readonly #spreads = new Map<number, Spread>();
+  /** By hash, because a takeover may use a number again. */
+  readonly #spreads = new Map<string, Spread>();
+  readonly #newestBySeq = new Map<number, Spread>();
+  /** By hash: the version that each was built on. */
+  readonly parents = new Map<string, string | undefined>();
 
   constructor(nodes: number) {
     this.#nodes = nodes;
@@ -50,13 +57,14 @@ export class SpreadBook {
   }
 
   published(
-    seq: number,
+    { seq, hash }: VersionId,
     at: { readonly asked: number; readonly stored: number },
     expected: ReadonlySet<number>,
   ): void {
-    if (this.#spreads.has(seq)) return;
-    this.#spreads.set(seq, {
+    if (this.#spreads.has(hash)) return;
+    const spread = {
       seq,
+      hash,
       askedAt: at.asked,
       publishedAt: at.stored,
       appliedAt: new Float64Array(this.#nodes).fill(Number.NaN),
@@ -64,7 +72,9 @@ export class SpreadBook {
       copies: 0,
       expected,
       reportedAt: Number.NaN,
-    });
+    };
+    this.#spreads.set(hash, spread);
+    this.#newestBySeq.set(seq, spread);
   }
 
   /** The leader knows by now how many other nodes reported each version. */
@@ -77,14 +87,15 @@ export class SpreadBook {
     }
   }
 
-  applied(seq: number, node: number, at: number): void {
-    const spread = this.#spreads.get(seq);
+  /** `held`: on the node's disk, which is another version while the disk is full. */
+  applied(seq: number, held: VersionId | null, node: number, at: number): void {
+    const spread = held?.seq === seq ? this.#spreads.get(held.hash) : this.#newestBySeq.get(seq);
     if (spread !== undefined && Number.isNaN(spread.appliedAt[node])) spread.appliedAt[node] = at;
   }
 
   /** A payload line reached a node. */
   received(seq: number, from: number, to: number): void {
-    const spread = this.#spreads.get(seq);
+    const spread = this.#newestBySeq.get(seq);
     if (spread === undefined) return;
     spread.copies += 1;
     if (spread.hops[to] === 0) spread.hops[to] = (spread.hops[from] ?? 0) + 1;

@@ -84,25 +84,26 @@ function withoutColours(text: string): string {
   return text.replace(/\x1b(\[[\d;:]*m|\[K|\(B)/g, '');
 }
 
-/** Without a secret's beginning at the end of `shown`. */
+/** Without a secret's beginning at the end of `shown`. The longest counts, because the mark for a shorter one would conceal it. */
 function withoutBegun(shown: string, secrets: readonly string[]): string {
-  return secrets.reduce((left, secret) => {
-    const length = longest(left, secret, (count) => left.endsWith(secret.slice(0, count)));
-    return length === 0 ? left : left.slice(0, -length) + secretMark;
-  }, shown);
+  const length = longest(shown, secrets, (secret, count) => shown.endsWith(secret.slice(0, count)));
+  return length === 0 ? shown : shown.slice(0, -length) + secretMark;
 }
 
 /** Without a secret's end at the beginning of `shown`. */
 function withoutEnded(shown: string, secrets: readonly string[]): string {
-  return secrets.reduce((left, secret) => {
-    const length = longest(left, secret, (count) => left.startsWith(secret.slice(-count)));
-    return length === 0 ? left : secretMark + left.slice(length);
-  }, shown);
+  const length = longest(shown, secrets, (secret, count) => shown.startsWith(secret.slice(-count)));
+  return length === 0 ? shown : secretMark + shown.slice(length);
 }
 
-function longest(shown: string, secret: string, matches: (count: number) => boolean): number {
-  for (let count = Math.min(shown.length, secret.length - 1); count > 0; count -= 1) {
-    if (matches(count)) return count;
-  }
-  return 0;
+function longest(
+  shown: string,
+  secrets: readonly string[],
+  matches: (secret: string, count: number) => boolean,
+): number {
+  let found = 0;
+  for (const secret of secrets)
+    for (let count = Math.min(shown.length, secret.length - 1); count > found; count -= 1)
+      if (matches(secret, count)) found = count;
+  return found;
 }

@@ -106,7 +106,10 @@ function answerOf(member: JudgedMember, report: Said, scope: Scope): Outcome {
         const listed = config && listedApp(report, app);
         return listed !== undefined && scope.names.some((name) => mayFollow(listed, name));
       };
-      return troubles.some((one) => ends(one) && (blamesAny(one, scope.names) || refusesSet(one)))
+      // Nothing undoes the values that have made a program unhealthy.
+      const isFinal = (one: AppTrouble) =>
+        ends(one) || (one.code === 'app-unhealthy' && listedApp(report, one.app)?.isConfig === true);
+      return troubles.some((one) => isFinal(one) && (blamesAny(one, scope.names) || refusesSet(one)))
         ? refused
         : outcomeOfApps(troubles);
     }

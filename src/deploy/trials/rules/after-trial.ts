@@ -5,12 +5,14 @@ import {
   assignedApps,
   countFollowers,
   detailsOf,
+  listedAppsOf,
   readableValues,
   triedNames,
   withoutTrial,
 } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
+import { mayFollow } from '../../windows/rules/window-waits.ts';
 
 // g[impl trial.kept-values]
 /** The tried params that the member's apps follow, and of which it has no value in `current` to go back to. */
@@ -22,10 +24,15 @@ export function keptNames(
   const details = evidence.heard === null ? null : detailsOf(evidence.heard.report);
   const followersOf = details?.hasAllFollows === true ? countFollowers([details]) : () => 1;
   const [during, after] = [readableValues(tried, fp), readableValues(current, fp)];
-  return triedNames(tried, fp).filter(
-    (name) =>
-      during.has(name) && during.get(name)?.kind !== 'app' && !after.has(name) && followersOf(name) > 0,
-  );
+  const list = evidence.heard === null ? null : listedAppsOf(evidence.heard.report);
+  // A program is called again without the value.
+  const isOnlyOfPrograms = (name: string) => {
+    const following = list?.cutCount === 0 ? list.apps.filter((one) => mayFollow(one, name)) : [];
+    return following.length > 0 && following.every(({ isConfig }) => isConfig);
+  };
+  return triedNames(tried, fp)
+    .filter((name) => during.has(name) && during.get(name)?.kind !== 'app' && !after.has(name))
+    .filter((name) => followersOf(name) > 0 && !isOnlyOfPrograms(name));
 }
 
 // i[impl signing.trials]
