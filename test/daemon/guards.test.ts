@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { absentCode } from '../../src/cli/apply/absent-members.ts';
 import { guardCodes, guarded, guardsOf, unacceptedGuards } from '../../src/protocol/index.ts';
 import { ctl } from '../cli/ctl.ts';
-import { groveOf, type OperatedNode, payloadOf } from './secret-nodes.ts';
+import { groveOf, type OperatedNode, payloadOf, restarted } from './secret-nodes.ts';
 
 const root = new URL('../../', import.meta.url);
 const textOf = (path: string) => readFileSync(new URL(path, root), 'utf8');
@@ -57,6 +57,27 @@ it('a standby does not take over from a leader that answers, also with --yes', a
   expect(payloadOf(spare).leader_fp).toBe(leader.fingerprint);
   await spare.run('take-over', '--accept', 'leader-heard');
   expect(payloadOf(spare).leader_fp).toBe(spare.fingerprint);
+});
+
+it("a trial just after the leader's restart waits for the member that it would lack", async () => {
+  const [first, shop] = (await groveOf('shop')) as [OperatedNode, OperatedNode];
+  await first.run('set', 'motto', 'aroha', '--on', 'shop', '--wait');
+  await first.close();
+  await shop.close();
+  const leader = await restarted(first);
+  const trial = leader.attempt(
+    'set',
+    'motto',
+    'kia kaha',
+    '--on',
+    'shop',
+    '--try-on',
+    '1',
+    '--accept',
+    'holding',
+  );
+  await restarted(shop);
+  expect(await trial).toMatchObject({ exitCode: 0 });
 });
 
 it('joined guards have a line each, keep the places of their commands, and unite their lists', () => {

@@ -441,6 +441,43 @@ it.each([
   await expect(deploy('--key', makeSigningKey(laptop.path, 'ben').file)).rejects.toThrow('stale-checkout');
 });
 
+it.each(['apply', 'deploy'])(
+  "a new release from a shallow clone does not replace another key's: %s",
+  async (way) => {
+    await paramsJob({ groups: { sites: { set: appIn('shop.yaml') } } });
+    const words =
+      way === 'apply'
+        ? ['apply', at('settings.json')]
+        : ['apps', 'deploy', at('shop.yaml'), '--key', at('../key'), '--timeout', '0.01'];
+    const job = (...more: string[]) =>
+      ctl(['--host', node.address, '--accept-new', '--json', ...words, ...more], {
+        env: { XDG_STATE_HOME: at('../job') },
+      });
+    const release = async (text: string) => {
+      write('conf', text);
+      await ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'));
+      shell(`git add .; git commit -m ${text}`);
+    };
+    shell('git init');
+    await release('hotfix');
+    await deploy();
+    await release('next');
+    shell('git rev-parse HEAD >.git/shallow');
+    expect(JSON.parse((await job('--dry-run')).stdout)).toMatchObject({
+      guards: [{ code: 'stale-checkout' }],
+    });
+    expect((await job()).stderr).toMatch(/whole clone.*--accept stale-checkout/);
+    shell('rm .git/shallow');
+    expect(JSON.parse((await job()).stdout)).toMatchObject({ changes: [{ change: 'param-set' }] });
+  },
+);
+
+it('a deploy to a group without members ends with 0', async () => {
+  await ask('group', 'add', 'later');
+  const words = ['apps', 'deploy', at('shop.yaml'), '--key', at('../key'), '--on', 'later'];
+  expect(await ctl(['--data-dir', node.directory, ...words])).toMatchObject({ exitCode: 0 });
+});
+
 // i[verify sources.doubts]
 it.each([
   ['lib/', 'git submodule deinit -f shop/lib'],

@@ -1,7 +1,10 @@
 /** Passwords that nobody marked, and text that only stands in for one, against a real leader. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, openedBy, payloadOf } from '../daemon/secret-nodes.ts';
+import { requestOf } from './support.ts';
 
 async function startLeader() {
   const [leader] = (await groveOf()) as [OperatedNode];
@@ -96,4 +99,56 @@ it('a certificate does not go back without its key, but other values do', async 
   await leader.run('revert', '4', 'motd');
   await leader.run('revert', '4', '--secrets');
   expect(openedBy(leader)).toEqual(['one']);
+});
+
+it('a value that takes in a secret becomes one, and never stays plain', async () => {
+  const { apply, plainNames } = await startLeader();
+  const file = (name: string) => `DB_PASSWORD=hunter2\nDUMP=-p\${DB_PASSWORD}\n${name}="run \${DUMP}"\n`;
+  expect((await apply(file('NIGHTLY'))).stdout).toContain(
+    'nightly becomes a secret, because it takes one in',
+  );
+  await apply('WEEKLY=none');
+  expect(await apply(file('WEEKLY'))).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining('add --secret weekly'),
+  });
+  await apply(file('WEEKLY'), '--secret', 'weekly');
+  expect(plainNames()).toEqual([]);
+});
+
+it('`null` is stopped only where it replaces a real secret, also an inherited one', async () => {
+  const { leader, apply } = await startLeader();
+  await leader.run('group', 'add', 'shops');
+  await leader.run('group', 'add', 'staging', 'office');
+  await leader.run('set', 'redis-password', 'hunter2', '--kind', 'password', '--on', 'shops');
+  await leader.run('set', 'db-password', 'hunter2', '--kind', 'password', '--for-all');
+  for (const _run of ['first', 'second'])
+    expect(await apply('REDIS_PASSWORD=null', '--on', 'staging')).toMatchObject({ exitCode: 0 });
+  for (const on of ['staging', 'office'])
+    expect((await apply('DB_PASSWORD=null', '--on', on)).stderr).toContain('--accept stand-in');
+});
+
+it('only a request with all habits of `set` of 0.14.0 gives a new secret to all groups unasked', async () => {
+  const { leader } = await startLeader();
+  await leader.run('group', 'add', 'tills');
+  const request = await requestOf(leader);
+  const secret = { name: 'pin', kind: 'password', value: 'hunter2' };
+  const withId = { ...secret, request_id: 'ab'.repeat(16) };
+  await expect(request('/grove/params/set', withId)).rejects.toThrow('new-reader');
+  await request('/grove/values', { name: 'pin' });
+  await expect(request('/grove/params/set', secret)).rejects.toThrow('new-reader');
+  await request('/grove/values', { name: 'pin' });
+  expect(await request('/grove/params/set', withId)).toMatchObject({ for_all: true });
+});
+
+it('an exponent in a table is refused only where it replaces twelve digits', async () => {
+  const { leader } = await startLeader();
+  const file = join(leader.dataDir, 'settings.yaml');
+  writeFileSync(file, 'members: sites.csv');
+  const exitCodes = [];
+  for (const cell of ['9E+18', '8964000000000000000', '9E+18', '9e+18', '12345678901', '1E+10']) {
+    writeFileSync(join(leader.dataDir, 'sites.csv'), `label,sim\noffice,${cell}\n`);
+    exitCodes.push((await leader.attempt('apply', file)).exitCode);
+  }
+  expect(exitCodes).toEqual([0, 0, 1, 1, 0, 0]);
 });

@@ -36,6 +36,18 @@ describe('a param', () => {
     ['ssh', '-----BEGIN OPENSSH PRIVATE KEY-----\nb3Bl', 'a private key'],
     ['config', 'user: app\npassword: correct-horse\n', 'a password'],
     ['database', 'postgres://app:hunter2@db.example/app', 'an address with a password in it'],
+    ...[
+      'Uid=shop;Pwd=abc12',
+      "Uid=shop; Pwd = 'two words'",
+      'Uid=shop;Pwd={Xk29;fq}',
+      'AccountName=shop;AccountKey=/Xk29fq+Lc4R==',
+      'cache:6379,ssl=true,pwd=hunter2',
+      '--url=https://rates.example/v1?api_key=%2BXk29fq',
+      'https://id.example/#access_token=Xk29fq',
+    ].map((value) => ['orders', value, 'a password']),
+    ['orders', 'shop:hunter2@tcp(db:3306)/orders', 'an address with a password in it'],
+    ['orders', '--dsn=shop:hunter2@/orders', 'an address with a password in it'],
+    ['chat', 'https://hooks.slack.com/services/T0/B0/Xk29fq', 'the address of a webhook'],
     ['ci', `ghp_${'a1B2'.repeat(9)}`, 'an access token'],
   ])('%s = %j looks like a secret', (name, value, what) => {
     expect(secretIn(name, value)).toBe(what);
@@ -64,6 +76,13 @@ describe('a param', () => {
     ['sshd', 'PasswordAuthentication=no\nPASSWORD_FILE=pw.txt'],
     ['ca-bundle', '-----BEGIN CERTIFICATE-----\nMIIB'],
     ['proxy', 'http://proxy.example:3128/a@b'],
+    ['feed', 'https://example.org/v1?pageToken=CgoKCA&sort_key=name&api_key={api_key}'],
+    ['options', '-Dtls.key=/certs/site -Ddb.pwd=$DB_PWD'],
+    ['orders', 'shop:@tcp(db:3306)/orders'],
+    ['pg-password-encryption', 'scram-sha-256'],
+    ['tls-key', 'certs/site.key'],
+    ['deploy-key', '/keys/id_ed25519'],
+    ['jwt-key', '-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEA'],
     ['broker', 'amqp://app@mq.example:5672'],
   ])('%s = %j does not', (name, value) => {
     expect(secretIn(name, value)).toBeNull();

@@ -18,6 +18,8 @@ interface ReleaseFiles {
 
 const commitCharactersMax = 200;
 const leadingHash = /^[0-9a-f]{7,64}(?= |$)/;
+/** A message by hand may begin with a date, such as 20260314. */
+const dateLike = /^\d{8,}(?: |$)/;
 const uncommittedMark = ' (with uncommitted changes)';
 
 // i[impl deploy.message]
@@ -64,6 +66,22 @@ export function committedDigest({ io }: CommandContext, file: string): string | 
   }
 }
 
+/** Whether a whole clone would tell that HEAD has a release, by the committed signed `file` or by the commit in the release's message. */
+export function isShownByGit(context: CommandContext, file: string, message = ''): boolean {
+  if (committedDigest(context, file) !== undefined) return true;
+  if (commitIn(message) === undefined || dateLike.test(message)) return false;
+  try {
+    return git(dirname(file), context.io.env, ['rev-parse', '--git-dir']).length > 0;
+  } catch {
+    // `hasRelease` has reported the failure.
+    return false;
+  }
+}
+
+function commitIn(message: string): string | undefined {
+  return message.endsWith(uncommittedMark) ? undefined : leadingHash.exec(message)?.[0];
+}
+
 /** A deploy to staging has overwritten the file on the disk. Unlike `show`, this does not fail for a file that the commit lacks. */
 function digestAt(env: CtlIo['env'], file: string, commit: string): string | undefined {
   const [answer = ''] = git(dirname(file), env, ['cat-file', '--batch'], `${commit}:./${basename(file)}\n`);
@@ -81,14 +99,13 @@ export function isAheadOfHead({ io }: CommandContext, file: string, message = ''
 
 /** Whether HEAD has the commit that a release's message names and all before it, each itself or as an equal patch, or else their files. */
 function hasCommits(directory: string, env: CtlIo['env'], message: string): boolean | undefined {
-  const [hash] = leadingHash.exec(message) ?? [];
-  if (hash === undefined || message.endsWith(uncommittedMark)) return undefined;
+  const hash = commitIn(message);
+  if (hash === undefined) return undefined;
   const ask = (...words: string[]) => git(directory, env, words).join().trim();
   const commit = ask('rev-parse', '--quiet', '--verify', `${hash}^{commit}`);
   if (ask('rev-parse', '--is-shallow-repository') !== 'false')
     return (commit !== '' && ask('merge-base', 'HEAD', commit) === commit) || undefined;
-  // A message by hand may begin with a date, such as 20260314.
-  if (commit === '') return /^\d{8,}$/.test(hash) ? undefined : false;
+  if (commit === '') return dateLike.test(hash) ? undefined : false;
   // `cherry` lists the commits that HEAD lacks, with `-` if it has an equal patch. A merge has no patch, so its commits decide.
   if (ask('cherry', 'HEAD', commit).includes('+')) {
     // A squash or a settled conflict leaves no equal patch, so the files decide that the release changed since the histories parted.

@@ -14,6 +14,7 @@ import {
   effectiveValues,
   type HeldApp,
   hiddenDiff,
+  isJudgedByPattern,
   isStepDue,
   migrationOf,
   missingValues,
@@ -86,7 +87,9 @@ export function createAppSurvey(ports: DeployPorts): AppSurvey {
 }
 
 function emptyRequired(ports: DeployPorts, row: AppRow): readonly string[] {
-  const names = row.definition.params.filter(({ required }) => required).map(({ name }) => name);
+  const names = row.definition.params
+    .filter((one) => one.required && !isJudgedByPattern(one))
+    .map(({ name }) => name);
   if (names.length === 0) return [];
   const { values } = readApp({ ports }, row);
   return names.filter((name) => values[name]?.value === '');

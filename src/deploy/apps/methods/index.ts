@@ -1,7 +1,6 @@
 /** The methods `/apps/…`, `/grove/map`, `/grove/unmap` and `/grove/mappings`. */
 
 import * as z from 'zod';
-
 import type { Refused } from '../../../operator/errors.ts';
 import { operationsShownMax } from '../../../operator/limits.ts';
 import { result } from '../../../operator/method.ts';
@@ -30,7 +29,7 @@ import {
   resolveApp,
 } from '../index.ts';
 import type { AppAsk, AppDefinition } from '../rules/app-types.ts';
-import { holdMsMax, withKnownFields } from '../rules/index.ts';
+import { holdMsMax, isJudgedByPattern, withKnownFields } from '../rules/index.ts';
 import { listApps, listMappings, overwrittenFiles, overwrittenText, showApp } from './app-views.ts';
 import { askApp } from './ask-app.ts';
 import { showsOutput } from './fleet.ts';
@@ -217,7 +216,10 @@ export const appsMethods = {
       // i[impl settings.empty-required]
       const view = value === '' ? showApp(call.node, app) : null;
       const isEmptied =
-        view?.ok && view.value.params.some((one) => one.name === name && one.required && one.value !== '');
+        view?.ok &&
+        view.value.params.some(
+          (one) => one.name === name && one.required && one.value !== '' && !isJudgedByPattern(one),
+        );
       const refused = isEmptied
         ? unacceptedGuards({ accept }, [guarded('required-value', { name, by: app })])
         : null;

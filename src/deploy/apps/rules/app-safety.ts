@@ -23,6 +23,11 @@ export function appValueProblem(
   return new RegExp(`^(?:${pattern})$`).test(value) ? null : `does not match the pattern ${pattern}`;
 }
 
+/** The pattern of a list says whether the list may be empty, so `required` only asks for some value. */
+export function isJudgedByPattern({ kind, pattern }: Pick<AppParam, 'kind' | 'pattern'>): boolean {
+  return kind === 'multiline' && pattern !== undefined;
+}
+
 /** Tells whether a file still has the content that an app gave it. */
 export function contentDigest(bytes: Uint8Array): string {
   return sha256Hex(bytes);

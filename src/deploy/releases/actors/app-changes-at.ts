@@ -12,5 +12,6 @@ export function appChangesAt(store: DeployStore, seq: number) {
   const scope = head && previous?.seq === seq - 1 ? store.scopeAt(seq, head.signature) : null;
   if (scope === null || scope.previous.signature !== previous?.signature) return null;
   const apps = scope.places.flatMap(({ name }) => appOfParam(name) ?? []);
-  return { apps, movesMembers: scope.moved.length + scope.added.length > 0 };
+  const moved = [...scope.moved, ...scope.added];
+  return { apps, moved, movesMembers: moved.length > 0 };
 }
