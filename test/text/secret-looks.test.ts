@@ -77,7 +77,7 @@ describe('a param', () => {
     ['ca-bundle', '-----BEGIN CERTIFICATE-----\nMIIB'],
     ['proxy', 'http://proxy.example:3128/a@b'],
     ['feed', 'https://example.org/v1?pageToken=CgoKCA&sort_key=name&api_key={api_key}'],
-    ['options', '-Dtls.key=/certs/site -Ddb.pwd=$DB_PWD'],
+    ['options', '-Xmx1g -Dtls.key=/certs/site -Ddb.pwd=$DB_PWD'],
     ['orders', 'shop:@tcp(db:3306)/orders'],
     ['pg-password-encryption', 'scram-sha-256'],
     ['tls-key', 'certs/site.key'],
