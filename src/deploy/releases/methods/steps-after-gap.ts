@@ -34,9 +34,18 @@ export async function stepsAfterGap({ store, clock }: DeployNode, before: Payloa
   const found = ({ name, value: next }: (typeof open)[number], left: string) => {
     if (!steps.some((one) => one.left === left && one.next === next)) steps.push({ name, left, next });
   };
-  const heads = allHeads(store, before.seq);
+  // Where the history has lost versions, the release log still has the last release of a place whose app was unset.
+  const isInLog = (one: (typeof open)[number]) => {
+    const { entries, inForce } = scopeReleasesAt(one.log, one.app, before, one.fp);
+    const last = inForce ? undefined : entries.findLast(({ standing }) => standing !== 'unpromoted');
+    if (last) found(one, store.releases.text(one.app, last.valueDigest) ?? '');
+    return last !== undefined;
+  };
+  let laterSeq = before.seq;
   const turns = turnsOn(clock);
-  for (const { seq } of heads) {
+  for (const { seq } of [...allHeads(store, before.seq), { seq: 0 }]) {
+    if (seq < laterSeq - 1) open = open.filter((one) => !isInLog(one));
+    laterSeq = seq;
     if (open.length === 0) break;
     if (turns.isOver()) await turns.pause();
     const changes = appChangesAt(store, seq + 1);
@@ -52,12 +61,6 @@ export async function stepsAfterGap({ store, clock }: DeployNode, before: Payloa
       if (left != null) found(one, left);
       return left === undefined;
     });
-  }
-  // The history has lost versions, but the release log still has the last release of a place whose app was unset.
-  for (const one of heads.length < before.seq - 1 ? open : []) {
-    const { entries, inForce } = scopeReleasesAt(one.log, one.app, before, one.fp);
-    const last = inForce ? undefined : entries.findLast(({ standing }) => standing !== 'unpromoted');
-    if (last) found(one, store.releases.text(one.app, last.valueDigest) ?? '');
   }
   return steps.flatMap(({ name, ...texts }) => {
     const [left, next] = [assignedDefinition(texts.left), assignedDefinition(texts.next)];
