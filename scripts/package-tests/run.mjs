@@ -69,8 +69,9 @@ export async function tryRun(site, image, repository) {
   say('a command runs on a group, and names the site that is off');
 
   await office.run('seedling-ctl rename clinic-1 broken');
-  const replacement = await enrol('clinic-1', 187, first);
+  const replacement = await enrol('spare', 187, first);
   await installDatabase(replacement);
+  await office.run('seedling-ctl rename spare clinic-1');
   await typed(restore);
   assert.match(before, /^200000\|/);
   assert.equal(await replacement.run(query), before);
