@@ -32,6 +32,7 @@ import { tryFullDisk, tryStaticAddress, tryWireGuard } from './package-tests/net
 import { tryNotifier } from './package-tests/notifier.mjs';
 import { tryOneOff } from './package-tests/one-off.mjs';
 import { tryOneSite } from './package-tests/one-site.mjs';
+import { tryOrder } from './package-tests/order.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
 import { fetchModules, realModules, realPackages, tryReal } from './package-tests/real.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
@@ -61,6 +62,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   recipes          the recipes for services, judged by those
   lists            the recipes for an exporter and for users, with broken versions on trial
   roles            six recipes on one machine, with PostgreSQL and a backup; apt's locks, and a vendor's package
+  order            PostgreSQL and its client through rotations, releases, a hold and a rollback, with the seconds of failed logins
   units            a unit that an app writes and retires, a failing helper, power cuts in prepare
   service-log      releases that fail in each step show their own cause, and no line of the running release
   declared         packages with real apt on its bad days, a proxy, and the undo of enable
@@ -101,6 +103,7 @@ const allParts = [
   'recipes',
   'lists',
   'roles',
+  'order',
   'units',
   'service-log',
   'declared',
@@ -195,7 +198,10 @@ async function prepare() {
     });
     renameSync(unfinished, cleanDebian);
   }
-  if (['roles', 'windows', 'run'].some((part) => parts.includes(part)) && !existsSync(rolesRepository))
+  if (
+    ['roles', 'order', 'windows', 'run'].some((part) => parts.includes(part)) &&
+    !existsSync(rolesRepository)
+  )
     fetchRepository(rolesRepository, cleanDebian, rolesPackages);
   if (parts.includes('real') && !existsSync(realRepository))
     fetchRepository(realRepository, cleanDebian, realPackages);
@@ -274,6 +280,7 @@ async function test(out) {
     recipes: () => tryRecipes(site, image),
     lists: () => tryListedValues(site, image),
     roles: () => tryRoles(site, image, rolesRepository),
+    order: () => tryOrder(site, image, rolesRepository),
     units: () => tryUnits(site, image),
     'service-log': () => tryServiceLog(site, image),
     declared: () => tryDeclared(site, image),

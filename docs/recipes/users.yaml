@@ -1,6 +1,6 @@
 # Accounts that log in with the SSH keys that the leader lists. They get no privileges, and an account that this app did not make is
 # refused, so a stolen leader gets a shell and not root. For root's keys use ssh-keys.yaml.
-# A user who leaves the list can log in no more. The account, its files and its open sessions stay.
+# A user who leaves the list can log in no more, and that user's sessions and other processes end. The account and its files stay.
 #
 # On the leader:
 #   echo "users: [{name: ana, keys: ['$(cat ana.pub)']}]" | seedling-ctl apply -
@@ -17,7 +17,7 @@ params:
     required: true
     pattern: '(\{.*\}(\n\{.*\})*\n?)?'
 follow: {users: users}
-packages: [openssh-server]
+packages: [openssh-server, procps]
 render:
   - target: /etc/ssh/grove-users
     mode: 0644
@@ -37,6 +37,12 @@ render:
           echo "$key" | grep -E '^(ssh|ecdsa|sk)-' | ssh-keygen -l -f - >/dev/null || refuse 'has a damaged key'
         done
       - "{{file}}"
+  # Also those without keys.
+  - target: /etc/ssh/grove-users.listed
+    template: |
+      {{#users}}
+      {{.name}}
+      {{/users}}
   - target: /etc/ssh/sshd_config.d/grove-users.conf
     template: |
       Match Group grove-users
@@ -52,6 +58,12 @@ on_change:
     groupadd --force grove-users
     for name in $(cut -d ' ' -f 1 /etc/ssh/grove-users | sort -u); do
       id "$name" >/dev/null 2>&1 || useradd --create-home --shell /bin/bash --groups grove-users --password '*' "$name"
+    done
+    test -e /etc/ssh/grove-users.listed || exit 0
+    for name in $(getent group grove-users | cut -d : -f 4 | tr , ' '); do
+      grep -qxF "$name" /etc/ssh/grove-users.listed && continue
+      # pkill exits with 1 if the user runs nothing.
+      test "$(id -u "$name")" = 0 || pkill -KILL -U "$name" || test $? = 1
     done
 restart: {unit: ssh, action: reload-or-restart}
 confirm:

@@ -89,5 +89,7 @@ export async function tryGuide({ computer, sites, type }, express) {
   await assertSecondRelease();
   // real-migrations.mjs and web-releases.mjs run these.
   for (const comment of ['for Django', 'for Knex', 'for Knex with PostgreSQL']) page.take(comment);
+  // order.mjs runs this one.
+  page.take('for a database on the same machine');
   page.assertAllTaken();
 }

@@ -120,7 +120,17 @@ async function tryUsers(leader, sites) {
   assert.deepEqual(await logins(), ['ana:ana', 'ana:ana']);
   say('a trial aborts a list with a damaged key, and one that names root');
 
+  const sleepers = () =>
+    Promise.all(sites.map((machine) => machine.run('ps -C tail -o user= | sort | xargs')));
+  for (const machine of sites)
+    await machine.run(
+      `useradd carl; for name in ana carl; do systemd-run --uid=$name tail -f /dev/null; done`,
+    );
+  await publish([{ name: 'ana', keys: [] }], 0);
+  assert.deepEqual(await sleepers(), ['ana carl', 'ana carl']);
   await publish([{ name: 'ben', keys: [ana, ben] }], 0);
+  assert.deepEqual(await sleepers(), ['carl', 'carl']);
+  say("a leaver's processes end, and not those of a user without keys or of another account");
   assert.deepEqual(await logins(), ['ben:ana ben:ben', 'ben:ana ben:ben']);
   say('a new user logs in with each of his keys, and a user who left the list does not');
 }

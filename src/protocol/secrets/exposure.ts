@@ -110,10 +110,17 @@ function judgeSecrets(
   const isNext = isNextVersion(before, after);
   // A standby reads every secret. The same issue of grants means that no standby was added and removed.
   const hasSameLeaders = before.leader_fp === after.leader_fp && before.issue === after.issue;
+  const [labelsBefore, labelsAfter] = [before, after].map(
+    ({ members }) => new Map(members.map(({ fp, label }) => [fp, label])),
+  );
+  // Only a machine that has replaced another one gets an own secret that had another reader.
+  const isOnlyOwners = ({ on = '' }: SealedValue) =>
+    hasSameLeaders && labelsBefore?.has(on) === true && labelsBefore.get(on) === labelsAfter?.get(on);
   return secrets.map((secret) => {
     const was =
       earlier.get(keyOf(secret))?.find(({ seq }) => seq === secret.seq) ?? bySealed.get(secret.value);
-    if (was === undefined) return { secret, readers: new Set(), isOpen: isSetBefore(secret, after) };
+    if (was === undefined)
+      return { secret, readers: new Set(), isOpen: isSetBefore(secret, after) && !isOnlyOwners(secret) };
     const hasOpenReaders = secret.on === undefined ? secret.for === undefined : !isFingerprint(secret.on);
     return {
       secret,

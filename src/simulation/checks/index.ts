@@ -2,6 +2,7 @@
 
 import type { Check } from '../world/world.ts';
 import { appliedIsVerified } from './applied-is-verified.ts';
+import { appsKeepOrder } from './apps-keep-order.ts';
 import { boundParamsFollow } from './bound-params-follow.ts';
 import { placedBytesAreSigned, sourcesArrive } from './carried-files.ts';
 import { changesInWindow } from './changes-in-window.ts';
@@ -64,6 +65,7 @@ export function standardChecks(): readonly Check[] {
     oneCommandAnApp(),
     phasesFollowArrows(),
     changesInWindow(),
+    appsKeepOrder(),
     noOlderValues(),
     filesAreGood(),
     healedWaits(),

@@ -29,6 +29,6 @@ it('comes from the record of the removal, else from the history, else names ever
   expect(advised({ history: () => [] })).toEqual(certain);
   expect(advised({ exposures: () => [] })).toEqual(certain);
   expect(advised({ history: () => [], exposures: () => [] })).toEqual([
-    expect.stringMatching(/was revoked and may have read db-token, smtp-password$/),
+    expect.stringMatching(/was revoked and may have read db-token, smtp-password in versions/),
   ]);
 });

@@ -214,6 +214,15 @@ describe('secrets of a grove that is founded again', () => {
 });
 
 describe('a node that missed the payloads before a removal', () => {
+  it("rules out another member's own secret", () => {
+    const grove = new Grove();
+    const before = grove.payload;
+    const secrets = [{ name: 'own', kind: 'password', on: member.fingerprint }] as const;
+    grove.change({ kind: 'settings', secrets }, ['one']);
+    grove.change({ kind: 'revoke', fp: other.fingerprint });
+    expect(exposuresOf(before, grove.payload)).toMatchObject([{ couldRead: [], mayHaveRead: [] }]);
+  });
+
   // g[verify secret.exposure-recorded]
   it('records every secret that it cannot rule out', () => {
     const grove = new Grove();

@@ -4,7 +4,6 @@ import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, ChangeOutcome, ConfirmRequest } from '../../ports.ts';
-import { isAtRest } from '../../trials/actors/own-trial.ts';
 import {
   type AppConfirm,
   type AppDefinition,
@@ -13,6 +12,7 @@ import {
   durationText,
   effectiveValues,
   hasHealthCheck,
+  isAtRest,
   isRepairing,
   isRestartJudged,
   isRollingBack,

@@ -11,7 +11,6 @@ import { sendFrom } from '../../../../machines/index.ts';
 import { assert } from '../../../protocol/index.ts';
 import type { Result } from '../../../protocol/types.ts';
 import type { AppChange, AppRow, AppStore } from '../../ports.ts';
-import { isAtRest } from '../../trials/actors/own-trial.ts';
 import type { AppFinding, AppWork, StepProposed } from '../machine/app-events.ts';
 import { actorOfApp } from '../machine/apps-machine.ts';
 import type { AppEvent, PhaseContext } from '../machine/phase-machine.ts';
@@ -20,6 +19,7 @@ import {
   afterGoodFilesDrifted,
   afterTemplatesSeen,
   afterWaitForRetry,
+  isAtRest,
   migrationAfter,
   type PendingRunReason,
   type PhaseChange,

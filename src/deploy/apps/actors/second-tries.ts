@@ -44,6 +44,8 @@ export function grantSecondTries(
       );
     // The undo of a tried value ends its trial.
     if (!isShared || triedParams.length > 0) continue;
+    // An app that comes after the undone one cannot have been what it lacked.
+    if (applied.every((event) => store.apps.app(event.app)?.definition.after?.includes(app))) continue;
     const others = store.note(secondTriesNote).filter((one) => one.app !== app && undone.includes(one.app));
     store.keepNotes(secondTriesNote.of([...others, { app, generation, revision }]));
     sendFrom(self, actorOfApp(self.system, app), { type: 'app.work', params: [] } satisfies AppWork);

@@ -11,7 +11,7 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
 import { earlierDefinitionText, type FleetState, fleetStates } from '../../../text/index.ts';
-import { requestAdvice } from '../../rollouts/words/app-advice.ts';
+import { type Advised, requestAdvice } from '../../rollouts/words/app-advice.ts';
 import {
   appObstacle,
   type JudgedMember,
@@ -34,7 +34,7 @@ export interface CountedApp extends RunningApp, Pick<MemberApp, 'app' | 'state' 
   reason(own: string): string | null;
   /** Only `tell_leader` would tell the leader more. */
   keepsOutput(): boolean;
-  advice?(): Wording | null;
+  advice?(waysBack: Pick<Advised, 'causes' | 'findsRollback'>): Wording | null;
 }
 
 export const gapTexts: { readonly [Cause in FleetGap['cause']]: string } = {
@@ -64,14 +64,15 @@ export function appsOf(member: JudgedMember, payload: Payload) {
       sinceMs: state === 'not-heard' || heard === null ? verdict.sinceMs : appSinceMs(heard, app),
       definition: definitions.get(app),
       reason: (own) => withLeftFiles(reasonOf(listed, state, troubles(), own), app, member),
-      advice: () => {
+      advice: (waysBack) => {
         const [first] = troubles();
         if (first?.fetch) return troubleReason(first).next;
         return first
           ? requestAdvice(first, listed, {
               fingerprint,
               label: member.label,
-              troubles: troubles(),
+              troubles: report === undefined ? [] : detailsOf(report).troubles,
+              ...waysBack,
               payload,
               isOnLeader: true,
             })

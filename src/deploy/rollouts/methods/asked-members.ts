@@ -20,6 +20,7 @@ import {
   type JudgedMember,
   mayHaveApp,
   mayHaveUndone,
+  skippedWait,
   vanishedWhileTaking,
 } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
@@ -47,6 +48,7 @@ export async function retriedMembers(
   const codesOf = (member: JudgedMember) => failureCodes(member, app);
   const fails = (member: JudgedMember) =>
     codesOf(member).some((code) => code !== 'on-hold') ||
+    skippedWait(member, scope) !== undefined ||
     (param === undefined && hurriedApps(member, scope).length > 0) ||
     (param !== undefined && vanishedWhileTaking(member, param));
   const isHeld = (member: JudgedMember) =>
@@ -54,8 +56,10 @@ export async function retriedMembers(
   const hurried = asked.flatMap((member) =>
     hurriedApps(member, scope).map((name) => ({ fingerprint: member.fp, label: member.label, app: name })),
   );
+  const [skips] = asked.flatMap((member) => skippedWait(member, scope) ?? []);
   return {
     ...(hurried.length > 0 && { hurried }),
+    ...(skips !== undefined && { skips_wait_for: skips }),
     failing: named(asked.filter(fails)),
     held: named(asked.filter(isHeld)),
   };

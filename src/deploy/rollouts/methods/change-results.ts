@@ -21,6 +21,8 @@ export interface RetriedMembers {
   readonly failing: Named;
   /** The apps that run now, outside their maintenance windows. Absent when there are none. */
   readonly hurried?: readonly (Named[number] & { readonly app: string })[];
+  /** The app for which the named app no longer waits. */
+  readonly skips_wait_for?: string;
   /** Members with an app that is held on site, and stays held. */
   readonly held: Named;
 }

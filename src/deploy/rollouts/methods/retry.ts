@@ -196,8 +196,11 @@ function answer<Asked>({ seq }: { readonly seq: number }, asked: Asked, notes: r
   return { ok: true, value: { seq, changes: [], ...asked, ...(notes.length > 0 && { notes }) } } as const;
 }
 
-function obstacleNotes({ held, hurried = [] }: RetriedMembers): readonly string[] {
+function obstacleNotes({ held, hurried = [], skips_wait_for }: RetriedMembers): readonly string[] {
   return [
+    ...(skips_wait_for
+      ? [`The retry skips the wait for ${skips_wait_for}: the change that waits runs now.`]
+      : []),
     ...sentence(
       hurried.map((one) => ({ ...one, label: `${one.app} on ${one.label}` })),
       (apps) => `The retry skips the window of ${apps}: a change that waits there runs now.`,

@@ -24,11 +24,12 @@ import type { Payload } from '../../../protocol/types.ts';
 import { momentText } from '../../../text/index.ts';
 import { leftFileSentences, lostJournalSentences } from '../../apps/words/left-file-words.ts';
 import type { DeployView } from '../../method.ts';
+import { rollbackFinder } from '../../releases/methods/releases.ts';
 import {
   appObstacle,
   blamesAny,
+  causesWithWayBack,
   downFrom,
-  failureCauses,
   fetchField,
   type GroveVerdicts,
   type JudgedMember,
@@ -43,13 +44,8 @@ import {
 import { failuresOfAbort, runningTrialSummary, trialSentences } from '../../trials/methods/trial-view.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
 import type { ReportedApp } from '../words/app-advice.ts';
-import {
-  causeField,
-  type Described,
-  describeMember,
-  type LostAfter,
-  stepBack,
-} from '../words/member-words.ts';
+import { stepBack } from '../words/app-advice.ts';
+import { causeField, type Described, describeMember, type LostAfter } from '../words/member-words.ts';
 import { wantsSecret } from './followers.ts';
 import type { MemberStatus, Rollout, RolloutCounts, RolloutSentence } from './results.ts';
 import {
@@ -84,6 +80,7 @@ interface Scene extends MemberScene {
   /** Failures with these params come first. */
   readonly failedParams: readonly string[];
   opensLeft: number;
+  readonly findsRollback: Described['findsRollback'];
   readonly payload: Payload | null;
   /** Collects the failures of the members described so far. */
   readonly failures: Failure[];
@@ -109,6 +106,7 @@ function sceneOf(parts: DeployView, timeZone?: string, failedParams: readonly st
     say: (atMs) => momentText(atMs + offsetMs, nowMs + offsetMs, timeZone),
     dateOf: (atMs) => formatTimestamp(atMs + offsetMs),
     effectOf: effectReader(parts.store),
+    findsRollback: rollbackFinder(parts),
     failedParams,
     opensLeft: opensMax,
     payload,
@@ -350,6 +348,7 @@ function describedOf(
     troubles: current,
     failedParams: scene.failedParams,
     payload: scene.payload,
+    findsRollback: scene.findsRollback,
     failing: heard?.report.apps.failing ?? 0,
     sinceText: sinceMs === null || state === 'up-to-date' ? null : scene.say(sinceMs),
     lastedMs: sinceMs === null ? null : scene.nowMs - sinceMs,
@@ -421,19 +420,14 @@ function blameOf(
   const leads = membership.role === 'leader';
   const isFailing = leads && state === 'failing' && cause !== 'lost-data';
   const reported = heard === null ? [] : detailsOf(heard.report).troubles;
-  const withRevert = (found: LikelyCause, app?: string): LikelyCause => {
-    const own = reported.filter((trouble) => trouble.app === app);
-    return {
-      ...found,
-      revert: revertInstead(found, own, member, { members, effectOf, newestSeq: wanted.newest.seq }),
-    };
-  };
-  const causes = isFailing
-    ? new Map([...failureCauses(member, wanted, effectOf)].map(([app, one]) => [app, withRevert(one, app)]))
-    : noCauses;
+  const causes = isFailing ? causesWithWayBack(member, wanted, { members, effectOf }) : noCauses;
   const troubles = orderedTroubles(reported, causes, failedParams);
   const ofLoss = leads && lostAfter !== null ? likelyCause(member, wanted, effectOf) : null;
-  const likely = lostAfter === null ? causes.get(troubles[0]?.app ?? '') : ofLoss && withRevert(ofLoss);
+  const history = { members, effectOf, newestSeq: wanted.newest.seq };
+  const likely =
+    lostAfter === null
+      ? causes.get(troubles[0]?.app ?? '')
+      : ofLoss && { ...ofLoss, revert: revertInstead(ofLoss, [], member, history) };
   return { troubles, causes, likely: likely ?? null };
 }
 

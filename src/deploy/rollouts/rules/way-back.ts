@@ -5,18 +5,29 @@
  * such advice alternates between the two for ever. It may also be a password that was changed because it had leaked.
  *
  * What must always hold: no advice leads to a value that has failed or has run nowhere, nor to the earlier text of a secret.
+ * The exception is the undo of a version whose releases wait for each other, which have to go back together with their secret.
  */
 
-import { type AppTrouble, appOfParam, getOrInsert, listedApp, memoized } from '../../../protocol/index.ts';
-import { blamesAny } from './app-troubles.ts';
+import {
+  type AppTrouble,
+  appOfParam,
+  detailsOf,
+  getOrInsert,
+  listedApp,
+  memoized,
+  paramOfApp,
+} from '../../../protocol/index.ts';
+import { blamesAny, troublesOf } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import {
   downFrom,
   type EffectOf,
+  failureCauses,
   type LikelyCause,
   type PartialRevert,
   type VersionEffect,
 } from './likely-cause.ts';
+import type { Wanted } from './member-status.ts';
 
 interface History {
   readonly members: readonly JudgedMember[];
@@ -34,6 +45,9 @@ export function revertInstead(
 ): PartialRevert | undefined {
   const { effectOf, newestSeq } = history;
   const [app] = troubles.map((trouble) => trouble.app);
+  const releases = releasesInOrder(member, app);
+  if (releases.some((name) => cause.changed.includes(name)))
+    return revertTogether(cause, releases, member, history);
   const { heard } = member.evidence;
   const rotated = effectOf(cause.seq)?.rotated() ?? [];
   let names = cause.changed.filter(
@@ -58,6 +72,36 @@ export function revertInstead(
   const since = downFrom(effectOf, newestSeq, firstBad - 1).flatMap((seq) => effectOf(seq) ?? []);
   const levels = onlyLevels(since, member.fp, names);
   return { seq: firstBad - 1, names: levels?.length === 0 ? [] : names, levels };
+}
+
+/** The params of the app's definition, and of those of the apps that wait for it. Empty if no app waits. */
+function releasesInOrder({ evidence: { heard } }: JudgedMember, app: string | undefined): readonly string[] {
+  if (heard === null || app === undefined) return [];
+  const waiting = troublesOf(heard.report).flatMap((one) => (one.after === app ? one.app : []));
+  return waiting.length === 0 ? [] : [app, ...waiting].map(paramOfApp);
+}
+
+// g[impl order.way-back]
+/** An undo is right if one version has brought all these releases. Otherwise it would leave a waiting release, or bring back a failed one. */
+function revertTogether(
+  cause: LikelyCause,
+  releases: readonly string[],
+  { fp, evidence: { heard } }: JudgedMember,
+  { effectOf, newestSeq }: History,
+): PartialRevert | undefined {
+  const changes = (seq: number, names: readonly string[]) => effectOf(seq)?.changedFor(fp, names) ?? [];
+  const earlier = downFrom(effectOf, cause.seq, heard?.passedSeq ?? cause.seq);
+  const firstBad = earlier.findLast((seq) => changes(seq, releases.slice(0, 1)).length > 0) ?? cause.seq;
+  const since = downFrom(effectOf, newestSeq, firstBad - 1);
+  if (since.every((seq) => seq === cause.seq || changes(seq, releases).length === 0)) return undefined;
+  const rotated = effectOf(firstBad)?.rotated() ?? [];
+  const values =
+    effectOf(firstBad)
+      ?.changedFor(fp)
+      .filter((name) => !rotated.includes(name)) ?? [];
+  const names = [...new Set([...since.flatMap((seq) => changes(seq, releases)), ...values])];
+  const effects = since.flatMap((seq) => effectOf(seq) ?? []);
+  return { seq: firstBad - 1, names, levels: onlyLevels(effects, fp, names) };
 }
 
 /** The levels whose last change reached the member, if that of another level did not. `versions`: the newest first. */
@@ -87,4 +131,21 @@ function isRunElsewhere(
       (one) => effectOf(one)?.changedFor(fp, names).length,
     );
   return getOrInsert(searched(members), `${seq} ${app} ${names}`, () => members.some(runsIt));
+}
+
+/** The causes of the member's failures by app, each with its way back. */
+export function causesWithWayBack(
+  member: JudgedMember,
+  wanted: Wanted,
+  history: Omit<History, 'newestSeq'>,
+): ReadonlyMap<string, LikelyCause> {
+  const { heard } = member.evidence;
+  const reported = heard === null ? [] : detailsOf(heard.report).troubles;
+  return new Map(
+    [...failureCauses(member, wanted, history.effectOf)].map(([app, cause]) => {
+      const own = reported.filter((trouble) => trouble.app === app);
+      const revert = revertInstead(cause, own, member, { ...history, newestSeq: wanted.newest.seq });
+      return [app, { ...cause, revert }];
+    }),
+  );
 }

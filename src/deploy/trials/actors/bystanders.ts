@@ -11,7 +11,8 @@ import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { declareNote } from '../../../ports/index.ts';
 import { type CheckNeeds, checkedState } from '../../apps/actors/health-check.ts';
 import type { HealthReader } from '../../apps/actors/health-records.ts';
-import { isAtRest, triedMappings } from './own-trial.ts';
+import { isAtRest } from '../../apps/rules/index.ts';
+import { triedMappings } from './own-trial.ts';
 
 type HealthyApps = { readonly trial: number; readonly apps: readonly string[] };
 

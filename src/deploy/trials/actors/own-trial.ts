@@ -1,14 +1,7 @@
 /** On a member of a trial: which of its apps follow the tried params. */
 
 import type { OwnTrial } from '../../../../actors/gossip/own-trial.ts';
-import {
-  type AppPhase,
-  causeIn,
-  isAwaited,
-  isTemporary,
-  isUnderWay,
-  undoneIn,
-} from '../../apps/rules/index.ts';
+import { type AppPhase, causeIn, isAwaited, isTemporary, undoneIn } from '../../apps/rules/index.ts';
 import type { AppRow, AppStore, MappingRow } from '../../ports.ts';
 
 /** The mappings that follow a tried param, by app. An app with a tried definition has an entry, with all its mappings. */
@@ -45,18 +38,4 @@ export function isSetback(
   // A command that downloads at every run exits with 75 during the undo too.
   const cause = phase === undefined ? null : causeIn(phase);
   return isTemporary(cause) && failure.exitCode === cause?.exitCode;
-}
-
-/** The app has run well with its present values, and nothing is left to run. */
-export function isAtRest({
-  installed,
-  generation,
-  appliedGeneration,
-  pendingRun,
-  lastError,
-  phase,
-  hold,
-}: AppRow): boolean {
-  const isSafe = !isUnderWay(phase) && hold === null;
-  return installed && isSafe && appliedGeneration >= generation && pendingRun === null && lastError === null;
 }
