@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { builds, released } from '../../lib/builds.mjs';
 import { figure, table, verdict } from '../../lib/report.mjs';
+import { median } from '../../lib/statistics.mjs';
 import { sleep } from '../../lib/time.mjs';
 import { buildFleet, startLinked, withFleet } from './fleet.mjs';
 import { applyOne, setOwn, setShared } from './measures.mjs';
@@ -28,7 +29,7 @@ export async function benchOneChange({ members: [, sites], repeats, commands, pu
     const small = await measureSmallGrove(root, builds, publishes / 5, { size: 5, standing: 10 });
     data.small = small.map((nodes) => nodes.reduce((sum, ms) => sum + ms));
     const notes = [
-      `One change: processor time through the command line and the ${settleMs} ms after it, the mean of ${repeats}, or ${commands} for \`apply\`. The five daemons are summed.`,
+      `One change: processor time through the command line and the ${settleMs} ms after it, the median of ${repeats}, or ${commands} for \`apply\`. The five daemons are summed.`,
     ];
     return { tables: [tableOf(sites, data)], notes, data };
   } finally {
@@ -36,7 +37,7 @@ export async function benchOneChange({ members: [, sites], repeats, commands, pu
   }
 }
 
-/** For each kind of change, the mean processor times of the `leader` and the `member` of each build. */
+/** For each kind of change, the median processor times of the `leader` and the `member` of each build. */
 export function measureFleets([oneRoot, otherRoot], [one, other], { repeats, commands }) {
   return withFleet(oneRoot, { build: one }, (first) =>
     withFleet(otherRoot, { build: other }, async (second) => {
@@ -52,21 +53,21 @@ export function measureFleets([oneRoot, otherRoot], [one, other], { repeats, com
   );
 }
 
+/** Medians, because the checks of a member's apps fall into some rounds. */
 async function costsOf(fleets, repeats, wordsOf) {
-  const usedMs = (node) => fleets.map((fleet) => fleet[node].usedMs);
-  const change = async (from, count) => {
-    for (let round = from; round < from + count; round += 1) {
-      for (const fleet of round % 2 === 0 ? fleets : fleets.toReversed())
-        await fleet.leader.ctl(...wordsOf(round, fleet));
-      await sleep(settleMs);
-    }
-    await Promise.all(fleets.flatMap(({ leader, member }) => [leader.rest(), member.rest()]));
-  };
-  await change(0, warmUps);
-  const before = { leader: usedMs('leader'), member: usedMs('member') };
-  await change(warmUps, repeats);
-  const mean = (node) => usedMs(node).map((ms, index) => (ms - before[node][index]) / repeats);
-  return { leader: mean('leader'), member: mean('member') };
+  const nodes = fleets.flatMap(({ leader, member }) => [leader, member]);
+  const spentMs = new Map(nodes.map((node) => [node, []]));
+  for (let round = -warmUps; round < repeats; round += 1) {
+    const beforeMs = nodes.map(({ usedMs }) => usedMs);
+    for (const fleet of round % 2 === 0 ? fleets : fleets.toReversed())
+      await fleet.leader.ctl(...wordsOf(warmUps + round, fleet));
+    await sleep(settleMs);
+    if (round >= 0)
+      for (const [index, node] of nodes.entries()) spentMs.get(node).push(node.usedMs - beforeMs[index]);
+  }
+  await Promise.all(nodes.map((node) => node.rest()));
+  const middle = (role) => fleets.map((fleet) => median(spentMs.get(fleet[role])));
+  return { leader: middle('leader'), member: middle('member') };
 }
 
 function tableOf(sites, { shared, own, unfollowed, apply, small }) {
