@@ -14,6 +14,7 @@ import { checkGlobals } from './tidy/globals.ts';
 import { checkGuarantees } from './tidy/guarantees.ts';
 import { checkImports } from './tidy/layers.ts';
 import { checkLinks } from './tidy/links.ts';
+import { checkExportedNames } from './tidy/names.ts';
 import { checkPage } from './tidy/page.ts';
 import {
   checkLockedHashes,
@@ -44,6 +45,7 @@ describe('the project', () => {
   it.each([
     ['imports one way between its layers, and packages only where they belong', checkImports],
     ['has no files that import each other', checkCircles],
+    ['defines each exported name of the node and the daemon once', checkExportedNames],
     ['gives programs their values without deploying', checkWatchers],
     ['takes time, randomness and the environment from ports', checkGlobals],
     ['starts each source with a comment on its purpose', checkPurposes],
@@ -198,6 +200,26 @@ describe('the check of circles', () => {
     expect(checkCircles(tree)).toEqual([
       'src/store/b.ts:1 imports itself: src/store/b.ts → src/store/deep/c.ts → src/store/d.ts → src/store/b.ts',
     ]);
+  });
+});
+
+describe('the check of exported names', () => {
+  it.each(['const b = 1, a = 2;', 'function a() {}', 'class a {}', 'interface a {}', 'type a = 1;'])(
+    'finds a second definition in `export %s`',
+    (text) => {
+      const tree = treeOf({ 'actors/a.ts': 'export const a = 1;', 'src/store/b.ts': `export ${text}` });
+      expect(checkExportedNames(tree)).toEqual([expect.stringContaining('b.ts:1 exports a, as actors/a.ts')]);
+    },
+  );
+
+  it('lets overloads, re-exports, private names and other folders pass', () => {
+    const tree = treeOf({
+      'actors/a.ts': 'export function a(): void;\nexport function a() {}',
+      'actors/index.ts': "export { a } from './a.ts';",
+      'machines/a.ts': 'const a = 1;',
+      'src/cli/a.ts': 'export const a = 1;',
+    });
+    expect(checkExportedNames(tree)).toEqual([]);
   });
 });
 

@@ -12,7 +12,7 @@ const clockOf = oncePerNode(({ ports }) => ports.clock);
 export interface ReducerScope {
   readonly self: AnyActorRef;
   readonly system: AnyActorRef['system'];
-  readonly timers: Timers;
+  readonly timers: NamedTimers;
 }
 
 interface Reducer<State, Event, Input, Output> {
@@ -33,7 +33,7 @@ export interface ReducerStep<State, Output> {
 
 type ReducerSnapshot<State> = Snapshot<undefined> & {
   readonly context: State;
-  readonly timers: Timers;
+  readonly timers: NamedTimers;
 };
 
 export interface ReducerLogic<State, Event extends EventObject, Input>
@@ -58,7 +58,7 @@ export function reducerActor<State, Event extends EventObject, Input, Output>(
   return {
     id: reducer.id,
     getInitialSnapshot: ({ self, system, defer }, input) =>
-      after(reducer.begin(input, system), { self, system, timers: new Timers(self) }, defer),
+      after(reducer.begin(input, system), { self, system, timers: new NamedTimers(self) }, defer),
     start: ({ timers }, { self }) => {
       self.subscribe({ complete: () => timers.clearAll(), error: () => timers.clearAll() });
     },
@@ -81,7 +81,7 @@ interface ArmedTimer {
 }
 
 /** The delayed events of one actor, by name. */
-export class Timers {
+export class NamedTimers {
   readonly #armed = new Map<string, ArmedTimer>();
   readonly #names = new WeakMap<EventObject, string>();
   readonly #self: AnyActorRef;

@@ -1,6 +1,6 @@
 /** One dial, or one probe, of one address as an actor. */
 import type { AddressProbed, AddressToAttempt, DialAddressInput } from '../../machines/dial/dial-events.ts';
-import { type DialTarget, parseNamedAddress } from '../../src/protocol/index.ts';
+import { type PeerTarget, parseNamedAddress } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 
@@ -33,7 +33,7 @@ export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
 
 /** Probes from a new source port, so that no mapping of a NAT or firewall helps. The probe ends by itself within seconds. */
 export function proberActor({ ports: { transport } }: Needs<never, 'transport'>) {
-  return callbackActor<{ type: string }, DialTarget>(({ input, sendBack }) => {
+  return callbackActor<{ type: string }, PeerTarget>(({ input, sendBack }) => {
     const tell = (isReached: boolean) =>
       sendBack({ type: 'address.probed', ...input, isReached } satisfies AddressProbed);
     transport.probe(input, tell);

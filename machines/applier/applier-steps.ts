@@ -71,7 +71,7 @@ export function takeMembership(
     : changing({ membership });
 }
 
-export function reportFork(context: ApplierContext): ApplierStep {
+export function noteFork(context: ApplierContext): ApplierStep {
   const { verdict, forks, membership } = context;
   if (verdict?.kind !== 'fork' || forks.includes(verdict.version.hash)) return nothing;
   const { fingerprint } = candidateOf(context);

@@ -1,5 +1,5 @@
 /** Decides when linked peers are sent addresses of members, and which ones. */
-import { choosePeers, entriesOf, linksToAdvertise } from '../../src/protocol/index.ts';
+import { choosePeers, linksToAdvertise, peerEntriesOf } from '../../src/protocol/index.ts';
 import { changing, nothing } from '../step.ts';
 import type { DialContext, DialStep, UnsentAddresses } from './dial-context.ts';
 
@@ -20,7 +20,7 @@ export function advertisePeers(context: DialContext): DialStep {
   const others = changed.filter((fingerprint) => fingerprint !== own.fingerprint);
   const news = unsent?.everything
     ? entries
-    : entriesOf(view, isOwnNews ? [own.fingerprint, ...others] : others);
+    : peerEntriesOf(view, isOwnNews ? [own.fingerprint, ...others] : others);
   return {
     changes: { unsent: null, random, linksAdvertised: links },
     effects: [{ do: 'send', event: { type: 'peers.changed', entries, news } }],

@@ -4,7 +4,7 @@
  * supervisor to join a grove.
  */
 import { enqueueActions, setup } from 'xstate';
-import type { DialTarget } from '../../src/protocol/dialling/plan-round.ts';
+import type { PeerTarget } from '../../src/protocol/dialling/plan-round.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import { dialDelays } from './dial-delays.ts';
 import type { AddressFailure, AddressToAttempt, DialAddressInput } from './dial-events.ts';
@@ -16,19 +16,19 @@ export interface DialAttemptInput {
   /** Unique among attempts under way. */
   readonly attempt: string;
   /** Best first; an address listed twice is dialled once, for the first of its fingerprints. */
-  readonly targets: readonly DialTarget[];
+  readonly targets: readonly PeerTarget[];
 }
 
 export interface DialAttemptContext {
   readonly attempt: string;
-  readonly targets: readonly DialTarget[];
+  readonly targets: readonly PeerTarget[];
   /** Number of targets that were started, in order. */
   readonly started: number;
   readonly failures: readonly AddressFailure[];
   readonly winner: Winner | null;
 }
 
-interface Winner extends DialTarget {
+interface Winner extends PeerTarget {
   readonly linkId: string;
   /** The IP address and port that answered, when `address` is a name. */
   readonly reached?: string;
@@ -147,12 +147,12 @@ export const dialAttemptMachine = setup({
 });
 
 /** Targets that were started and have neither connected nor failed. */
-function pending(context: DialAttemptContext): readonly DialTarget[] {
+function pending(context: DialAttemptContext): readonly PeerTarget[] {
   const failed = new Set(context.failures.map(({ address }) => address));
   return context.targets.slice(0, context.started).filter(({ address }) => !failed.has(address));
 }
 
-function distinct(targets: readonly DialTarget[]): readonly DialTarget[] {
+function distinct(targets: readonly PeerTarget[]): readonly PeerTarget[] {
   return targets.filter(
     (target, index) => targets.findIndex(({ address }) => address === target.address) === index,
   );

@@ -2,10 +2,10 @@
 import {
   type Book,
   bookFromRows,
-  type DialTarget,
   failedDialsSavedMax,
   isListed,
   normalisePeerAddresses,
+  type PeerTarget,
   type RandomState,
   roundsBetweenAdvertisements,
   type SavedRow,
@@ -102,10 +102,10 @@ export interface DialContext {
 }
 
 export type DialEffect =
-  | { readonly do: 'dial'; readonly fingerprint: string; readonly targets: readonly DialTarget[] }
+  | { readonly do: 'dial'; readonly fingerprint: string; readonly targets: readonly PeerTarget[] }
   | { readonly do: 'stop-dial'; readonly fingerprint: string }
   | { readonly do: 'ask' | 'stop-asking'; readonly address: string }
-  | { readonly do: 'probe'; readonly target: DialTarget }
+  | { readonly do: 'probe'; readonly target: PeerTarget }
   | { readonly do: 'rest'; readonly fingerprint: string; readonly delayMs: number; readonly retry: boolean }
   | { readonly do: 'await-acceptance'; readonly fingerprint: string }
   | { readonly do: 'stop-waiting'; readonly fingerprint: string }
@@ -116,7 +116,7 @@ export type DialEffect =
 
 export type DialStep = Step<DialContext, DialEffect>;
 
-export function initialContext(input: DialInput): DialContext {
+export function initialDialContext(input: DialInput): DialContext {
   const { fingerprint, members, leads, listensOnLoopback, at } = input;
   const isUnlisted = (peer: string) => members.length > 0 && peer !== fingerprint && !isListed(members, peer);
   const unlisted = unlistedRows(bookFromRows(input.rows, isUnlisted));

@@ -1,7 +1,7 @@
 /** The events that cross the borders of the dial loop and of a dial attempt, one line of documentation each. */
 
 import type { SavedRow } from '../../src/protocol/dialling/book.ts';
-import type { DialTarget } from '../../src/protocol/dialling/plan-round.ts';
+import type { PeerTarget } from '../../src/protocol/dialling/plan-round.ts';
 import type { PeerEntry } from '../../src/protocol/types.ts';
 
 /** How the dial of one address failed. */
@@ -102,7 +102,7 @@ export type FetchStranded = { readonly type: 'fetch.stranded' };
 
 // Probe address → dial loop.
 /** Whether a new connection from a new source port reached the member at this address. */
-export type AddressProbed = { readonly type: 'address.probed'; readonly isReached: boolean } & DialTarget;
+export type AddressProbed = { readonly type: 'address.probed'; readonly isReached: boolean } & PeerTarget;
 
 // Introduction → dial loop.
 /** Which key answered at a way in, if any, and how many bytes it sent. Its version has gone to the applier. */
@@ -149,7 +149,7 @@ type AddressFailed = { readonly type: 'address.failed' } & AddressFailure;
 export type AddressToAttempt = AddressConnected | AddressFailed;
 
 /** The input of the actor that dials one address. Stopping the actor cancels the dial. */
-export interface DialAddressInput extends DialTarget {
+export interface DialAddressInput extends PeerTarget {
   /** Id of the attempt that this dial belongs to. */
   readonly attempt: string;
 }

@@ -208,7 +208,7 @@ function isCrossing({ links }: LinkFacts, { linkId, fingerprint, boot }: PeerGre
 
 // g[impl hint.when]
 /** Sends changed addresses to the linked peers, and keeps the full list for peers that link later. */
-export function advertisePeers(context: LinkFacts, { entries, news }: PeersChanged): LinkStep {
+export function sendPeerNews(context: LinkFacts, { entries, news }: PeersChanged): LinkStep {
   const effects = Object.values(context.links).flatMap(({ linkId, fingerprint, greetedAt }) => {
     // A peer is not sent changes about itself.
     const isNews = news.some((entry) => entry.fingerprint !== fingerprint);

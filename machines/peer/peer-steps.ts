@@ -104,7 +104,7 @@ export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: P
 
 // g[impl hint.metered]
 /** A metered peer is sent only the addresses that it can use. */
-export function say({ hello, ownFingerprint }: PeerContext, { message }: PeerSay): PeerStep {
+export function sayToPeer({ hello, ownFingerprint }: PeerContext, { message }: PeerSay): PeerStep {
   if (message.type !== 'peers' || hello?.metered !== true) return sending({ do: 'say', event: message });
   const entries = entriesForMetered(message.entries, ownFingerprint);
   return entries.length === 0 ? nothing : sending({ do: 'say', event: { type: 'peers', entries } });

@@ -69,7 +69,7 @@ export function waitingRequest({ queue }: PublisherContext, event: RequestWithdr
   return queue.find(({ requestId }) => requestId === event.requestId);
 }
 
-export function requestOf(context: PublisherContext): PublishRequest {
+export function publishRequestOf(context: PublisherContext): PublishRequest {
   if (context.request === null) throw new Error('no request is being published');
   return context.request;
 }

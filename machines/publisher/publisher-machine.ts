@@ -12,7 +12,7 @@
  * What must always hold: changes are published one at a time, each on top of the last; a payload is on the disk before a byte of it is
  * sent; and a refused change uses no number and no signature.
  */
-import { initialPublisherContext, requestOf } from './publisher-context.ts';
+import { initialPublisherContext, publishRequestOf } from './publisher-context.ts';
 import { publisherSetup } from './publisher-setup.ts';
 
 export const publisherMachine = publisherSetup.createMachine({
@@ -47,8 +47,8 @@ export const publisherMachine = publisherSetup.createMachine({
     // g[impl leader.persist-then-speak]
     publishing: {
       entry: {
-        type: 'publishChange',
-        params: ({ context }) => ({ request: requestOf(context), current: context.current }),
+        type: 'signAndStore',
+        params: ({ context }) => ({ request: publishRequestOf(context), current: context.current }),
       },
       on: {
         'publish.stored': { target: 'ready', actions: ['takeMembership', 'reportPublished'] },

@@ -9,7 +9,13 @@ import { interpreter } from '../interpreter.ts';
 import { changing } from '../step.ts';
 import { unprovidedAction } from '../unprovided.ts';
 import type { PublisherContext, PublisherInput } from './publisher-context.ts';
-import { hasHeardEnough, isBehind, requestOf, skipsHold, waitingRequest } from './publisher-context.ts';
+import {
+  hasHeardEnough,
+  isBehind,
+  publishRequestOf,
+  skipsHold,
+  waitingRequest,
+} from './publisher-context.ts';
 import type { PublishDone, PublishInput, ToPublisher } from './publisher-events.ts';
 import * as steps from './publisher-steps.ts';
 
@@ -31,7 +37,7 @@ const base = setup({
   },
   actions: {
     /** Drafts, signs and stores, and answers with a `PublishDone`. */
-    publishChange: unprovidedAction<PublishInput>('publishChange'),
+    signAndStore: unprovidedAction<PublishInput>('signAndStore'),
   },
   delays: publisherDelays,
 });
@@ -49,7 +55,9 @@ export const publisherSetup = base.extend({
     /** The node does not lead. The supervisor stops this actor, and answers the changes that waited. */
     dropQueue: take(() => changing({ queue: [] })),
     takeRequest: take(({ queue }) => changing({ request: queue[0] ?? null, queue: queue.slice(1) })),
-    requeue: take((context) => changing({ request: null, queue: [requestOf(context), ...context.queue] })),
+    requeue: take((context) =>
+      changing({ request: null, queue: [publishRequestOf(context), ...context.queue] }),
+    ),
     hear: on('member.heard', steps.hear),
     noteSettled: take(() => changing({ settled: true, recovering: [] })),
     /** Stops waiting for the reported payload, which may never arrive. */
@@ -57,7 +65,7 @@ export const publisherSetup = base.extend({
     markOverdue: take(({ queue }) =>
       changing({ queue: queue.map((request) => ({ ...request, isOverdue: true })) }),
     ),
-    takeMembership: on(['membership.changed', 'publish.stored'], steps.takeMembership),
+    takeMembership: on(['membership.changed', 'publish.stored'], steps.takeCurrentVersion),
     reportPublished: on('publish.stored', steps.reportPublished),
     reportRefused: on('draft.refused', steps.reportRefused),
     reportUnchanged: take(steps.reportUnchanged),

@@ -15,7 +15,12 @@ import type {
   RequestWithdraw,
 } from '../events.ts';
 import { changing, nothing, type Step, sending } from '../step.ts';
-import { type Claimed, type PublisherContext, requestOf, waitingRequest } from './publisher-context.ts';
+import {
+  type Claimed,
+  type PublisherContext,
+  publishRequestOf,
+  waitingRequest,
+} from './publisher-context.ts';
 import type { PublishRequest, PublishStored, TermPublish } from './publisher-events.ts';
 
 type PublisherStep = Step<PublisherContext, PublisherToSupervisor>;
@@ -57,7 +62,7 @@ export function hear(context: PublisherContext, event: MemberHeard): PublisherSt
 
 // g[impl leader.one-at-a-time]
 /** Ignores late reports about older payloads of our own, because the next draft would use their number again. */
-export function takeMembership(
+export function takeCurrentVersion(
   { current }: PublisherContext,
   { membership: { version, members } }: Pick<PublishStored, 'membership'>,
 ): PublisherStep {
@@ -65,16 +70,16 @@ export function takeMembership(
 }
 
 export function reportPublished(context: PublisherContext, stored: PublishStored): PublisherStep {
-  return sending(publishedOf(requestOf(context), stored));
+  return sending(publishedOf(publishRequestOf(context), stored));
 }
 
 // g[impl leader.refusal]
 export function reportRefused(context: PublisherContext, { refusal }: { refusal: Refusal }): PublisherStep {
-  return sending(refusedOf(requestOf(context), refusal));
+  return sending(refusedOf(publishRequestOf(context), refusal));
 }
 
 export function reportUnchanged(context: PublisherContext): PublisherStep {
-  return sending({ type: 'publish.unchanged', requestId: requestOf(context).requestId });
+  return sending({ type: 'publish.unchanged', requestId: publishRequestOf(context).requestId });
 }
 
 /** The event that tells the supervisor of a published change. */

@@ -106,7 +106,7 @@ export function joinRefusal(join: FailedJoin): Refusal {
 }
 
 /** Whether a member ended the link with `revoked`, or sent a version that does not list this node, after the version `listedSeq`. */
-export function saysRemoved({ details }: Refusal, listedSeq: number): boolean {
+export function failedAsRemoved({ details }: Refusal, listedSeq: number): boolean {
   const { failures = [] } = (details ?? {}) as { readonly failures?: readonly JoinFailure[] };
   return failures.some(
     ({ kind, seq }) =>

@@ -11,7 +11,7 @@ import {
   type SupervisorStep,
   settle,
 } from './supervisor-context.ts';
-import { membershipOf } from './supervisor-links.ts';
+import { membersChangedOf } from './supervisor-links.ts';
 import { subscribe } from './supervisor-services.ts';
 
 export function beginJoin(_context: SupervisorContext, event: JoinRequest): SupervisorStep {
@@ -53,7 +53,7 @@ export function settleJoined(context: SupervisorContext, { membership }: Payload
   const rows = configuredRows(join.targets);
   const known: SupervisorEffect = {
     do: 'dialLoop',
-    event: { ...membershipOf(membership), rows },
+    event: { ...membersChangedOf(membership), rows },
   };
   const joined = { type: 'grove.joined' as const, ...value, actor: join.actor };
   return {

@@ -80,7 +80,7 @@ export function dialLeader(context: SupervisorContext): SupervisorStep {
 }
 
 /** Tells the dial loop which members it may dial, and whether this node leads and so needs more links. */
-export function membershipOf({ members, role }: Membership): MembersChanged {
+export function membersChangedOf({ members, role }: Membership): MembersChanged {
   const event = { type: 'members.changed' as const, members };
   return role === 'leader' ? { ...event, leads: true } : event;
 }
@@ -96,7 +96,7 @@ export function restApplier({ membership }: SupervisorContext): SupervisorStep {
 }
 
 /** Sends address-book rows to the store writer, and keeps each member's latest row for a restarted dial loop. */
-export function saveBook(
+export function storeBookRows(
   { book, membership, formerMembers }: SupervisorContext,
   event: BookSave,
 ): SupervisorStep {

@@ -30,7 +30,7 @@ import {
   type SupervisorStep,
   settle,
 } from './supervisor-context.ts';
-import { boundedBook, membershipOf } from './supervisor-links.ts';
+import { boundedBook, membersChangedOf } from './supervisor-links.ts';
 
 const tellLinks: SupervisorEffect = { do: 'tell-links' };
 
@@ -148,7 +148,7 @@ function spread(context: SupervisorContext, event: PayloadApplied | PayloadPubli
   const ledBefore = context.membership?.role === 'leader';
   if (hasSameMembers && ledBefore === (role === 'leader') && !isCatchingUp(context))
     return [stored, tellLinks];
-  const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membershipOf(membership) };
+  const toDialLoop: SupervisorEffect = { do: 'dialLoop', event: membersChangedOf(membership) };
   if (hasSameMembers) return [stored, tellLinks, toDialLoop];
   const out = Object.values(context.links).filter(({ fingerprint }) => membersRemoved.includes(fingerprint));
   const proven = followsDirectly(context, event) ? out : [];
@@ -179,7 +179,7 @@ function fetchBack({ book }: SupervisorContext, event: PayloadPublished): Superv
   const rows = book.filter(({ fingerprint }) => membersAdded.includes(fingerprint));
   if (rows.length === 0) return [];
   return [
-    { do: 'dialLoop', event: { ...membershipOf(membership), rows } },
+    { do: 'dialLoop', event: { ...membersChangedOf(membership), rows } },
     { do: 'dialLoop', event: { type: 'addresses.told', rows } },
   ];
 }
@@ -334,13 +334,13 @@ function answered({ publishing }: SupervisorContext, requestId: string): Partial
   return { publishing: publishing.filter((id) => id !== requestId) };
 }
 
-export function noteDegraded(_context: SupervisorContext, { detail }: StoreDegraded): SupervisorStep {
+export function reportStoreDegraded(_context: SupervisorContext, { detail }: StoreDegraded): SupervisorStep {
   return {
     changes: { degraded: detail },
     effects: [{ do: 'emit', event: { type: 'grove.store-degraded', detail } }],
   };
 }
 
-export function noteRecovered(_context: SupervisorContext): SupervisorStep {
+export function reportStoreRecovered(_context: SupervisorContext): SupervisorStep {
   return { changes: { degraded: null }, effects: [{ do: 'emit', event: { type: 'grove.store-recovered' } }] };
 }

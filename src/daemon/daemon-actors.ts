@@ -14,7 +14,7 @@ import { failingChildren } from '../../machines/index.ts';
 import type { DeployNode } from '../deploy/method.ts';
 import type { DeployNodeStore } from '../deploy/store/index.ts';
 import type { DeploySystem } from '../deploy/system.ts';
-import { type Problem, versionOf } from '../operator/index.ts';
+import { type Problem, wantedVersion } from '../operator/index.ts';
 import { type Clock, rejoinRouteNote, type Signer } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
 import type { Endpoint } from '../transport/index.ts';
@@ -84,7 +84,7 @@ export function daemonActors(
       logic: false,
       problems: () => {
         const back = store.note(membersBackNote);
-        const current = back && versionOf(served);
+        const current = back && wantedVersion(served);
         const labels = current?.ok ? revokedListed(back, current.value).map(({ label }) => label) : [];
         return labels.length === 0 ? [] : [problemOf('revoked-listed', labels)];
       },

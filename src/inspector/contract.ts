@@ -21,7 +21,7 @@
 import type { ResultOf } from '../daemon/methods/index.ts';
 import type { MemberStatus, RolloutSentence, SharedFailure } from '../deploy/rollouts/methods/results.ts';
 import type { TrialStatus } from '../deploy/trials/methods/results.ts';
-import type { Role } from '../operator/roles.ts';
+import type { OperatorRole } from '../operator/roles.ts';
 import type { PeerStatus } from '../operator/served-node.ts';
 import type { RouteView, TreeView } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
@@ -43,7 +43,7 @@ export interface About {
   /** Only methods that read are answered; the others are refused with `unauthorized`. */
   readonly read_only: boolean;
   /** With `seedling-ctl page`: the role of the operator's key. */
-  readonly role?: Role;
+  readonly role?: OperatorRole;
   readonly version: string;
   readonly hostname: string;
   /** This node's own. Empty in mode `trace`. */

@@ -1,7 +1,7 @@
 /** The interface between the inspector and its node: reads, operator requests and a few counters. */
 
 import type { DeployNode } from '../deploy/method.ts';
-import type { MethodOutcome, Role } from '../operator/index.ts';
+import type { MethodOutcome, OperatorRole } from '../operator/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 
 export interface InspectedNode {
@@ -13,7 +13,7 @@ export interface InspectedNode {
   readonly served: DeployNode;
   readonly methods: MethodRoles;
   /** One request as the operator interface reads it, by default with the role `admin`. Never rejects. */
-  answer(bytes: Uint8Array, actor: RequestActor, role?: Role): Promise<MethodOutcome>;
+  answer(bytes: Uint8Array, actor: RequestActor, role?: OperatorRole): Promise<MethodOutcome>;
   /** The node has the option `join`, and has not stored a version yet. Absent: false. */
   awaitsGrove?(): boolean;
   /** Counts since the node started. */
@@ -22,7 +22,7 @@ export interface InspectedNode {
   busySeconds(): number;
 }
 
-export type MethodRoles = { readonly [name: string]: { readonly role: Role } };
+export type MethodRoles = { readonly [name: string]: { readonly role: OperatorRole } };
 
 export interface NodeNumbers {
   readonly malformedLines: number;

@@ -63,7 +63,7 @@ export function spokenOver({ system }: View, linkId: string): number | null {
 }
 
 /** By number, or a set-aside one by the beginning of its hash. Default: the one in force. */
-export function versionOf(node: NodeView, seq?: number | string): Result<Payload, Refusal> {
+export function wantedVersion(node: NodeView, seq?: number | string): Result<Payload, Refusal> {
   const current = currentPayload(node);
   if (current === null) return refusalOf('no-grove');
   if (seq === undefined || seq === current.seq) return { ok: true, value: current };
@@ -71,7 +71,7 @@ export function versionOf(node: NodeView, seq?: number | string): Result<Payload
   return stored.ok ? { ok: true, value: payloadView(stored.value.signed.payload) } : stored;
 }
 
-/** Like `versionOf`, as it was signed. */
+/** Like `wantedVersion`, as it was signed. */
 export function signedPayloadOf(
   { system, store }: NodeView,
   seq?: number | string,

@@ -34,7 +34,7 @@ export class StoreCache<Value> {
 const entries = new StoreCache<Entry>();
 const labels = new StoreCache<string | null>();
 
-export function keyOf(heads: readonly VersionHead[]): string {
+export function cacheKeyOf(heads: readonly VersionHead[]): string {
   return heads.map(({ signature, receivedAt }) => `${signature} ${receivedAt}`).join();
 }
 
@@ -52,7 +52,7 @@ export function entryReader(
 
   return (beforeSeq = Number.MAX_SAFE_INTEGER + 1) => {
     const heads = store.historyHeads({ limit: 2, beforeSeq });
-    const cached = entries.get(store, keyOf(heads));
+    const cached = entries.get(store, cacheKeyOf(heads));
     if (cached !== undefined) return cached;
     const version =
       previous !== null && previous.version.seq === heads[0]?.seq ? previous : versionBefore(beforeSeq);
@@ -62,7 +62,7 @@ export function entryReader(
     // The heads include damaged versions, which the entry leaves out.
     const isIntact = version.version.seq === heads[0]?.seq && previous?.version.seq === heads[1]?.seq;
     if (isIntact && JSON.stringify(entry).length <= entryCharactersMax)
-      entries.set(store, keyOf(heads), entry);
+      entries.set(store, cacheKeyOf(heads), entry);
     return entry;
   };
 }
@@ -76,7 +76,7 @@ export function setAsideEntry(
 ): Entry | null {
   const isOfBranch = next?.untilSeq === untilSeq && next.seq < seq;
   const page = { limit: 1, beforeSeq: seq };
-  const key = `${hash} ${isOfBranch ? next.hash : keyOf(store.historyHeads(page))}`;
+  const key = `${hash} ${isOfBranch ? next.hash : cacheKeyOf(store.historyHeads(page))}`;
   const cached = entries.get(store, key);
   if (cached !== undefined) return cached;
   const version = store.setAsideAt(hash);
@@ -126,7 +126,7 @@ export function receivedMsOf(store: GroveStore, seq: number): number | null {
 export function labelAt(store: GroveStore, seq: number, fingerprint: string): string | null {
   const head = headAt(store, seq);
   if (head === null) return null;
-  const key = `${keyOf([head])} ${fingerprint}`;
+  const key = `${cacheKeyOf([head])} ${fingerprint}`;
   const cached = labels.get(store, key);
   if (cached !== undefined) return cached;
   const version = store.payloadAt(seq);

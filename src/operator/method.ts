@@ -11,7 +11,7 @@ import type { EnrolmentService } from './enrolment/service.ts';
 import type { EventsWanted } from './event-stream.ts';
 import type { AuthorisedKeys } from './keys.ts';
 import type { Surroundings } from './results.ts';
-import type { Role } from './roles.ts';
+import type { OperatorRole } from './roles.ts';
 import { noParams } from './schemas.ts';
 import type { ServedNode } from './served-node.ts';
 
@@ -20,9 +20,9 @@ export interface Entry<Schema extends z.ZodType = z.ZodType, Value = unknown, Pa
    * The least role. `read` changes nothing, and shows neither a secret nor a file of the node's machine. `publish` changes params
    * and trials. Apps need `admin`, because they run commands and their files can hold secrets.
    */
-  readonly role: Role;
+  readonly role: OperatorRole;
   /** The least role with `dry_run: true`, so that a job for pull requests needs no key that can publish. */
-  readonly dryRunRole?: Role;
+  readonly dryRunRole?: OperatorRole;
   /** Although the method needs more than `read`, it stores nothing that a failed upgrade could take back. */
   readonly storesNothing?: true;
   /** The method takes `limit` and `offset`. True when the result is the list, or else the field of the result that has it. */
@@ -49,7 +49,7 @@ export interface Method<
 /** What the server has for every call. */
 export interface ServerParts<Node extends ServedNode = ServedNode> {
   readonly node: Node;
-  readonly methods: ReadonlyMap<string, { readonly role: Role }>;
+  readonly methods: ReadonlyMap<string, { readonly role: OperatorRole }>;
   readonly keys: AuthorisedKeys;
   readonly endpoint: Endpoint;
   readonly enrolment: { readonly service: EnrolmentService; readonly server: EnrolmentServer };
@@ -70,7 +70,7 @@ export interface ServerParts<Node extends ServedNode = ServedNode> {
 export interface MethodCall<Node extends ServedNode = ServedNode> extends ServerParts<Node> {
   readonly actor: RequestActor;
   /** The role of the caller's key. It suffices for the method; see `refuseBelow` for parts that need more. */
-  readonly role: Role;
+  readonly role: OperatorRole;
   /** Starts the event stream of this connection once the answer is out. False: it has one already. */
   streamEvents(wanted: EventsWanted): boolean;
   /** Opens the feed of a page on this connection. Absent without a connection, or on a node without feeds. */

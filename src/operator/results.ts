@@ -8,7 +8,7 @@ import type {
   StartingPoint,
 } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
-import type { Role } from './roles.ts';
+import type { OperatorRole } from './roles.ts';
 import type { GroveStatus } from './served-node.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
 
@@ -78,16 +78,16 @@ export type Reloaded = {
 };
 
 export interface ListedKey extends NamedMember {
-  readonly role: Role;
+  readonly role: OperatorRole;
   readonly source: 'database' | 'file' | 'local';
   /** The key came back with a restored backup, and waits for `/keys/confirm`. */
   readonly unconfirmed?: boolean;
 }
 
 export interface KeyAuthorised {
-  readonly role: Role;
+  readonly role: OperatorRole;
   /** Null for a new key. */
-  readonly role_before: Role | null;
+  readonly role_before: OperatorRole | null;
 }
 
 /** Names secrets that need new values after a change of members or leaders. */
@@ -107,7 +107,7 @@ export interface Changed {
   readonly secret_advice?: readonly SecretAdvice[];
 }
 
-export interface MembersChanged extends Changed, MemberCount {}
+export interface MemberListChanged extends Changed, MemberCount {}
 
 export interface AfterRemoval {
   /** Ids of the tokens that the removed member came with. */
@@ -118,7 +118,11 @@ export interface AfterRemoval {
 
 /** What a key has made, and what still works of it. It includes what the listed keys have made in turn. */
 export interface KeyLegacy {
-  readonly keys: readonly { readonly fingerprint: string; readonly label: string; readonly role: Role }[];
+  readonly keys: readonly {
+    readonly fingerprint: string;
+    readonly label: string;
+    readonly role: OperatorRole;
+  }[];
   /** `admitted`: the labels with which machines have joined by this token. */
   readonly tokens: readonly {
     readonly id: string;
@@ -144,7 +148,7 @@ export interface RevokedMember extends NamedMember {
   readonly can_still_lead?: LeadingKey['why'];
 }
 
-export interface Revoked extends MembersChanged, AfterRemoval {
+export interface Revoked extends MemberListChanged, AfterRemoval {
   /** The member in `fingerprint`, and those in `others`. Absent for one member without groups and own values. */
   readonly revoked?: readonly RevokedMember[];
   /** The recovery key has ended every earlier right to lead. */

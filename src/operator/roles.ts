@@ -4,13 +4,13 @@ import { type Refused, refuse } from './errors.ts';
 /** Ascending: each role may do all that the roles before it may. */
 export const roles = ['read', 'publish', 'admin'] as const;
 /** `read`, `publish` or `admin`. */
-export type Role = (typeof roles)[number];
+export type OperatorRole = (typeof roles)[number];
 
 // i[impl roles.refusal]
 /** Null when the role suffices. `action` is the subject of the message: "changing groups". */
 export function refuseBelow(
-  needed: Role,
-  role: Role,
+  needed: OperatorRole,
+  role: OperatorRole,
   action: string,
   advice = `an admin can change that with \`keys authorise KEY --role ${needed}\``,
 ): Refused | null {

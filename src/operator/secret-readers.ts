@@ -16,13 +16,13 @@ import {
   withLevels,
 } from '../protocol/index.ts';
 import type { Change, Payload, Refusal, Secret } from '../protocol/types.ts';
-import { versionOf } from './grove-view.ts';
+import { wantedVersion } from './grove-view.ts';
 import type { Changed, SecretAdvice } from './results.ts';
 import type { ServedNode } from './served-node.ts';
 
 /**
  * Call it before a change of members or leaders, and the result after it: that gives the fields of the answer about readers of secrets.
- * `publishChange` describes the changes of params, also in a dry run.
+ * `guardAndSubmit` describes the changes of params, also in a dry run.
  */
 export function watchReaders(
   node: ServedNode,
@@ -47,7 +47,7 @@ export function watchReaders(
 }
 
 function payloadInForce(node: ServedNode): Payload | null {
-  const current = versionOf(node);
+  const current = wantedVersion(node);
   return current.ok ? current.value : null;
 }
 

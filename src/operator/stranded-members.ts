@@ -15,7 +15,7 @@ import {
 } from '../protocol/index.ts';
 import type { Named } from '../text/index.ts';
 import type { Refused } from './errors.ts';
-import { versionOf } from './grove-view.ts';
+import { wantedVersion } from './grove-view.ts';
 import type { KnownMember, PeerStatus, ServedNode } from './served-node.ts';
 
 type KnownPeer = Pick<
@@ -60,7 +60,7 @@ export function refuseStrandingAll(
   const lists = new Map<number, readonly string[] | null>();
   const listedBy = (seq: number) => {
     if (!lists.has(seq)) {
-      const version = versionOf(node, seq);
+      const version = wantedVersion(node, seq);
       lists.set(seq, version.ok ? memberFingerprints(version.value) : null);
     }
     return lists.get(seq) ?? null;

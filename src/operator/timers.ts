@@ -5,7 +5,7 @@ export interface Timers {
 }
 
 /** The process's own timers. They never keep the process alive. */
-export const systemTimers: Timers = {
+export const backgroundTimers: Timers = {
   setTimeout: (callback, delayMs) => setTimeout(callback, delayMs).unref(),
   clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout),
 };

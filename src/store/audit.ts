@@ -2,7 +2,7 @@
 import type { AuditEntry, GroveStore } from '../ports/store.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { auditBytesMax, auditEntriesMax, boundedLimit } from './limits.ts';
 import { logPruner } from './log-bound.ts';
@@ -16,7 +16,7 @@ export interface AuditTable extends Pick<GroveStore, 'audit'>, Writes<'appendAud
 }
 
 // g[impl store.audit]
-export function auditTable(connection: Connection, damage: DamageReport): AuditTable {
+export function auditTable(connection: SqlConnection, damage: DamageReport): AuditTable {
   const select = connection.prepare<AuditColumns>(
     'SELECT sequence, at, actor_json, method, summary FROM node_audit ORDER BY sequence DESC LIMIT ?',
   );

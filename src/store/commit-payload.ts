@@ -4,7 +4,7 @@ import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';
 import { assert, isLater, isSameTermChain } from '../protocol/index.ts';
 import type { Member } from '../protocol/types.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { hexToBytes } from './encoding.ts';
 import type { GroveTables } from './grove-tables.ts';
 import type { CurrentVersion } from './membership.ts';
@@ -12,7 +12,7 @@ import type { CurrentVersion } from './membership.ts';
 // g[impl store.one-transaction]
 /** `flushed`: the commit is on the disk when the function returns. Otherwise the caller flushes later. */
 export function writePayload(
-  connection: Connection,
+  connection: SqlConnection,
   tables: GroveTables,
   commit: PayloadCommit,
   flushed: boolean,
@@ -72,7 +72,7 @@ export function followParams(tables: GroveTables, { params, facts }: FollowedRow
 }
 
 export function projectParams(
-  connection: Connection,
+  connection: SqlConnection,
   tables: GroveTables,
   rows: FollowedRows,
   seq: number,
@@ -113,7 +113,7 @@ function isSameList(some: readonly Member[] | null, others: readonly Member[]): 
 
 /** Ends the membership. What belonged to the grove goes; the floor, the events and the audit log stay. */
 // g[impl store.leave]
-export function leave(connection: Connection, tables: GroveTables, floor: GroveFloor): void {
+export function leave(connection: SqlConnection, tables: GroveTables, floor: GroveFloor): void {
   connection.write(() => {
     forgetGrove(tables, floor);
     tables.notes.clearLabels();
@@ -157,7 +157,7 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
 }
 
 export function noteReplaced(
-  connection: Connection,
+  connection: SqlConnection,
   tables: GroveTables,
   row: ReplacedRow,
   payload: HandedPayload | undefined,

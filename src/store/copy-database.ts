@@ -3,7 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { dropPageCache, inDataDirectory, makeScratchDirectory, removedAfter } from '../files/index.ts';
-import { Connection, withConnection } from './database.ts';
+import { SqlConnection, withConnection } from './database.ts';
 import { databaseFiles, databaseName, logName } from './database-files.ts';
 import { refuseStaleLog } from './healing/stale-log.ts';
 import { shippedMigrations } from './migrate.ts';
@@ -26,7 +26,7 @@ export async function withDatabaseCopy<Result>(
     const path = join(scratch, databaseName);
     const source = openSource(directory);
     await source.copyTo(path).finally(() => source.close());
-    withConnection(new Connection({ path }), (copy) => {
+    withConnection(new SqlConnection({ path }), (copy) => {
       refuseDamaged(copy, source.path);
       // The copy is one file, without a write-ahead log beside it.
       copy.pragma('journal_mode = delete');
@@ -35,16 +35,16 @@ export async function withDatabaseCopy<Result>(
   });
 }
 
-function openSource(directory: string): Connection {
+function openSource(directory: string): SqlConnection {
   loadStore();
   const path = join(directory, databaseName);
-  return inDataDirectory(directory, databaseFiles, () => new Connection({ path, durability: 'full' }));
+  return inDataDirectory(directory, databaseFiles, () => new SqlConnection({ path, durability: 'full' }));
 }
 
 /** Loads SQLite and the migrations, which otherwise happens at their first use, before root takes the rights of another user. */
 export function loadStore(): void {
   shippedMigrations();
-  new Connection({ path: ':memory:' }).close();
+  new SqlConnection({ path: ':memory:' }).close();
 }
 
 // g[impl healing.daily]
@@ -64,7 +64,7 @@ export function findDamage(directory: string): string | null {
   }
 }
 
-function refuseDamaged(connection: Connection, path: string): void {
+function refuseDamaged(connection: SqlConnection, path: string): void {
   try {
     connection.checkPages();
   } catch (cause) {

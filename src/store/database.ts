@@ -18,7 +18,7 @@ export type SqlParameter = SqlValue | { readonly [name: string]: SqlValue };
 /** `full`: a transaction is on the disk when it returns. `normal`: it survives a killed process, not a power failure. */
 type Durability = 'full' | 'normal';
 
-export interface ConnectionOptions {
+export interface SqlConnectionOptions {
   /** A file, or `:memory:`. */
   readonly path: string;
   /** Default: `normal`. */
@@ -38,7 +38,7 @@ export interface ConnectionOptions {
 const pagesMax = 0x7fff_ffff;
 
 // g[impl store.durable]
-export class Connection {
+export class SqlConnection {
   readonly path: string;
   readonly #database: SqliteDatabase.Database;
   readonly #transaction: SqliteDatabase.Transaction<(body: () => unknown) => unknown>;
@@ -50,7 +50,7 @@ export class Connection {
   #rewindFailed: ((error: StoreError) => void) | null = null;
   #beforeDurable: (() => void) | null = null;
 
-  constructor(options: ConnectionOptions) {
+  constructor(options: SqlConnectionOptions) {
     this.path = options.path;
     this.#durability = options.durability ?? 'normal';
     const { image } = options;
@@ -284,8 +284,8 @@ export class Statement<Row> {
 
 /** Closes the connection when `use` ends. */
 export function withConnection<Result>(
-  connection: Connection,
-  use: (connection: Connection) => Result,
+  connection: SqlConnection,
+  use: (connection: SqlConnection) => Result,
 ): Result {
   try {
     return use(connection);
@@ -295,13 +295,13 @@ export function withConnection<Result>(
 }
 
 /** What a table needs of a connection. */
-export type Writer = Pick<Connection, 'path' | 'prepare' | 'write'>;
+export type Writer = Pick<SqlConnection, 'path' | 'prepare' | 'write'>;
 
 // g[impl store.relaxed]
 /** Two connections to one database: durable writes wait for the disk, relaxed writes do not. */
 export interface Connections {
   /** For data that must survive a power failure once the node has acknowledged it. */
-  readonly durable: Connection;
+  readonly durable: SqlConnection;
   /** For what may be lost at a power failure: no flush per batch. */
   readonly relaxed: Writer;
 }

@@ -1,6 +1,6 @@
 /** `enrolment_tokens` and `enrolments`: tokens by the hash of their secret, and the machines that came with each, and the ids of machines. */
 import type { EnrolmentStore, StoredEnrolment, StoredToken } from '../ports/enrolment-store.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { enrolmentTokensMax } from './limits.ts';
 import { type Declared, reads, write } from './write-needs.ts';
 
@@ -11,7 +11,7 @@ const machinesMax = 8_192;
 type GroupNames = { readonly names: string | null };
 
 // g[impl store.enrolments]
-export function enrolmentTables(connection: Connection): Declared<EnrolmentStore> {
+export function enrolmentTables(connection: SqlConnection): Declared<EnrolmentStore> {
   const selectTokens = connection.prepare<Omit<StoredToken, 'groups'> & GroupNames>(
     `SELECT secret_hash AS hash, grove_id AS groveId, label_prefix AS labelPrefix, uses_max AS usesMax,
        created_at AS createdAt, expires_at AS expiresAt, withdrawn_at AS withdrawnAt,
@@ -115,7 +115,7 @@ function joined(groups: readonly string[] = []): string | null {
 }
 
 function machineTables(
-  connection: Connection,
+  connection: SqlConnection,
 ): Declared<Pick<EnrolmentStore, 'machineOf' | 'keepMachine' | 'ownMachine' | 'forgetIdentity'>> {
   const select = connection.prepare<{ readonly id: string }>(
     'SELECT machine_id AS id FROM enrolled_machines WHERE grove_id = ? AND fingerprint = ?',

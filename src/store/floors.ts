@@ -2,7 +2,7 @@
 import type { GroveFloor, GroveStore } from '../ports/store.ts';
 import { isLater } from '../protocol/index.ts';
 import type { VersionId } from '../protocol/types.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { bytesToUuid, uuidToBytes, versionFrom } from './encoding.ts';
 import { floorsMax } from './limits.ts';
 
@@ -13,7 +13,7 @@ export interface FloorsTable extends Pick<GroveStore, 'floor'> {
   last(): GroveFloor | null;
 }
 
-export function floorsTable(connection: Connection): FloorsTable {
+export function floorsTable(connection: SqlConnection): FloorsTable {
   const select = connection.prepare<{ readonly seqMax: number; readonly line: string | null }>(
     'SELECT seq_max AS seqMax, line FROM grove_floors WHERE grove_id = ? AND leader_fingerprint = ?',
   );

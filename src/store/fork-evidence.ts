@@ -3,7 +3,7 @@ import type { ForkEvidence, GroveStore } from '../ports/store.ts';
 import { forkEvidenceMax } from '../protocol/index.ts';
 import type { SignedPayload } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { columnsToSigned, type SignedColumns, signedToColumns } from './encoding.ts';
 import { type Writes, write } from './write-needs.ts';
 
@@ -14,7 +14,7 @@ export interface ForkEvidenceTable extends Pick<GroveStore, 'forkEvidence'>, Wri
 }
 
 // g[impl store.fork-evidence]
-export function forkEvidenceTable(connection: Connection, damage: DamageReport): ForkEvidenceTable {
+export function forkEvidenceTable(connection: SqlConnection, damage: DamageReport): ForkEvidenceTable {
   const select = connection.prepare<EvidenceColumns>(
     `SELECT seq, hash, payload, signature, leader_key, peer_fingerprint AS peerFingerprint, seen_at AS seenAt
      FROM grove_fork_evidence ORDER BY sequence`,

@@ -4,7 +4,7 @@
  */
 import type { GroveStore } from '../ports/store.ts';
 import type { Exposure } from '../protocol/index.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { formerMembersMax } from './limits.ts';
 
 /** A longer record is not stored, and then no secret can be ruled out for that member. */
@@ -25,7 +25,7 @@ export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | '
   clear(): void;
 }
 
-export function formerMembersTable(connection: Connection): FormerMembersTable {
+export function formerMembersTable(connection: SqlConnection): FormerMembersTable {
   const select = connection.prepare<{ readonly fingerprint: string; readonly removedAtSeq: number }>(
     `SELECT fingerprint, removed_at_seq AS removedAtSeq FROM grove_former_members
      ORDER BY removed_at_seq, fingerprint`,

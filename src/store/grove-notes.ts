@@ -4,7 +4,7 @@
  */
 import type { Note, NoteChanges, NotesStore } from '../ports/notes.ts';
 import type { DamageReport } from './damage.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { type Writes, write } from './write-needs.ts';
 
@@ -23,7 +23,7 @@ export interface NotesTable
   clearLabels(): void;
 }
 
-export function notesTable(connection: Connection, damage: DamageReport): NotesTable {
+export function notesTable(connection: SqlConnection, damage: DamageReport): NotesTable {
   const select = connection.prepare<NoteRow>('SELECT name, json FROM grove_notes');
   const selectOne = connection.prepare<NoteRow>('SELECT name, json FROM grove_notes WHERE name = ?');
   const replace = connection.prepare('INSERT OR REPLACE INTO grove_notes (name, json) VALUES (?, ?)');

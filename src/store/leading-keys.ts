@@ -1,7 +1,7 @@
 /** `grove_leading_keys`: leaders and standbys of terms that have ended. The history forgets them, but their keys may still lead. */
 import type { GroveStore, LeadingKeyRow, StoredVersion } from '../ports/store.ts';
 import { compareTermChains, grantedTermChains, parseTermChain, payloadView } from '../protocol/index.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { type Writes, write } from './write-needs.ts';
 
 /** More than the leaders of a full chain with all their standbys. */
@@ -15,7 +15,7 @@ export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Write
   clear(): void;
 }
 
-export function leadingKeysTable(connection: Connection): LeadingKeysTable {
+export function leadingKeysTable(connection: SqlConnection): LeadingKeysTable {
   const select = connection.prepare<Omit<LeadingKeyRow, 'isDestroyed'> & { readonly isDestroyed: number }>(
     'SELECT fingerprint, label, line AS termChain, is_destroyed AS isDestroyed FROM grove_leading_keys',
   );

@@ -37,7 +37,7 @@ export const auditEntriesMax = 10_000;
 /** 10,000 ordinary rows fit. A change of a thousand params names them all, in up to 64 KiB. */
 export const eventsBytesMax = 8 * 1024 * 1024;
 export const auditBytesMax = 4 * 1024 * 1024;
-export const operatorKeysMax = 1_024;
+export const operatorKeyRowsMax = 1_024;
 /** Enrolment tokens kept, so that a list can name the machines of each token; expired tokens are deleted first, the oldest before the others. */
 export const enrolmentTokensMax = 256;
 /** What was run for one app: its newest operations. */

@@ -3,7 +3,7 @@
 import type { PayloadCommit, PayloadInForce, StoredMembership } from '../ports/store.ts';
 import { payloadView } from '../protocol/index.ts';
 import type { Role, VersionId } from '../protocol/types.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import {
   bytesToHex,
   bytesToUuid,
@@ -52,7 +52,7 @@ export interface MembershipTable {
   clear(): void;
 }
 
-export function membershipTable(connection: Connection, reading: HistoryReading): MembershipTable {
+export function membershipTable(connection: SqlConnection, reading: HistoryReading): MembershipTable {
   const select = connection.prepare<MembershipColumns>(
     `SELECT grove_id, role, leader_fingerprint, current_seq, current_payload, current_signature, joined_at,
        leader_key, revoked_at_seq, line
@@ -163,7 +163,7 @@ function inForceOf(membership: StoredMembership | null): PayloadInForce | null {
 }
 
 /** The row beside it, written when it changes. It goes with the membership. */
-function membershipDetails(connection: Connection) {
+function membershipDetails(connection: SqlConnection) {
   const upsert = connection.prepare(
     `INSERT INTO grove_membership_details (id, leader_key, revoked_at_seq, line)
      VALUES (1, @leaderKey, @revokedAtSeq, @line)

@@ -1,7 +1,7 @@
 /** `grove_params` and `grove_facts`: the node's own values in the current payload, each row with the number at which it last changed. */
 import type { ParamRow } from '../ports/store.ts';
 import type { Param } from '../protocol/types.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 
 export interface ParamsTable {
   params(): readonly ParamRow[];
@@ -16,7 +16,7 @@ export interface ParamsTable {
   clear(): void;
 }
 
-export function paramsTable(connection: Connection, table: 'grove_params' | 'grove_facts'): ParamsTable {
+export function paramsTable(connection: SqlConnection, table: 'grove_params' | 'grove_facts'): ParamsTable {
   const select = connection.prepare<ParamRow>(
     `SELECT name, kind, value, version_seq FROM ${table} ORDER BY name`,
   );

@@ -3,7 +3,7 @@ import type { GroveStore, ParkedPayload } from '../ports/store.ts';
 import { isLater, parkedPayloadsMax } from '../protocol/index.ts';
 import type { VersionId } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { columnsToSigned, type SignedColumns, signedToColumns, versionFrom } from './encoding.ts';
 import { type Writes, write } from './write-needs.ts';
 
@@ -19,7 +19,7 @@ export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<
 }
 
 // g[impl store.parked]
-export function parkedPayloadsTable(connection: Connection, damage: DamageReport): ParkedPayloadsTable {
+export function parkedPayloadsTable(connection: SqlConnection, damage: DamageReport): ParkedPayloadsTable {
   const select = connection.prepare<ParkedColumns>(
     `SELECT hash, seq, line, payload, signature, leader_key, reason, peer_fingerprint AS peerFingerprint,
        parked_at AS parkedAt FROM grove_parked_payloads ORDER BY sequence`,

@@ -1,7 +1,7 @@
 /** `grove_peers`: the address book. Labels come from the payload, addresses from links, operators and hints. */
 import type { AddressRow, GroveStore, PeerRow } from '../ports/store.ts';
 import type { Member } from '../protocol/types.ts';
-import type { Connection, Connections } from './database.ts';
+import type { Connections, SqlConnection } from './database.ts';
 import { parseJson } from './encoding.ts';
 import { peersMax, storedAddressesPerPeerMax } from './limits.ts';
 import { type Writes, write } from './write-needs.ts';
@@ -59,7 +59,7 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
   };
 }
 
-function payloadSide(durable: Connection): Pick<PeersTable, 'followPayload' | 'clear'> {
+function payloadSide(durable: SqlConnection): Pick<PeersTable, 'followPayload' | 'clear'> {
   const selectLabels = durable.prepare<Pick<PeerColumns, 'fingerprint' | 'label'>>(
     'SELECT fingerprint, label FROM grove_peers',
   );

@@ -18,7 +18,7 @@ import {
 } from '../protocol/index.ts';
 import type { Param, Payload, VersionId } from '../protocol/types.ts';
 import { followParams } from './commit-payload.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { hexToBytes } from './encoding.ts';
 import type { GroveTables } from './grove-tables.ts';
 import type { CurrentVersion } from './membership.ts';
@@ -27,7 +27,7 @@ import { StoreError } from './store-error.ts';
 // g[impl store.repair]
 /** Null when nothing was damaged. Throws `corrupt` when no authentic payload is left. */
 export function repairGrove(
-  connection: Connection,
+  connection: SqlConnection,
   tables: GroveTables,
   isReread = false,
 ): GroveRepair | null {

@@ -2,7 +2,7 @@
 import type { ReplacedRow, ReplacedState, ReplacedStore } from '../ports/replaced-store.ts';
 import type { UndoneChanges } from '../protocol/index.ts';
 import type { DamageReport } from './damage.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 import { damagedRow } from './encoding.ts';
 
 /** By state, so that words without proof cannot push out what was verified. */
@@ -24,7 +24,7 @@ export interface ReplacedTable extends Omit<ReplacedStore, 'noteReplaced'> {
   clear(): void;
 }
 
-export function replacedTable(connection: Connection, damage: DamageReport): ReplacedTable {
+export function replacedTable(connection: SqlConnection, damage: DamageReport): ReplacedTable {
   const select = connection.prepare<ReplacedColumns>(
     `SELECT seq, hash, state, noticed_at AS noticedAt, heard_from AS heardFrom, undone_json AS undoneJson
      FROM grove_replaced WHERE state <> 'closed' ORDER BY sequence`,

@@ -1,7 +1,7 @@
 /** `grove_messages`: the operator's message of each version that this node published with one. */
 import type { GroveStore } from '../ports/store.ts';
 import type { VersionId } from '../protocol/types.ts';
-import type { Connection } from './database.ts';
+import type { SqlConnection } from './database.ts';
 
 export interface MessagesTable extends Pick<GroveStore, 'messageOf'> {
   /** Part of the version's transaction. */
@@ -10,7 +10,7 @@ export interface MessagesTable extends Pick<GroveStore, 'messageOf'> {
 }
 
 // g[impl store.messages]
-export function messagesTable(connection: Connection): MessagesTable {
+export function messagesTable(connection: SqlConnection): MessagesTable {
   const select = connection.prepare<{ message: string }>('SELECT message FROM grove_messages WHERE hash = ?');
   const insert = connection.prepare(
     'INSERT OR REPLACE INTO grove_messages (hash, seq, message) VALUES (?, ?, ?)',

@@ -12,7 +12,7 @@ import type { EndpointCore } from './endpoint-core.ts';
 import { chooseSource, type ListenAddress } from './listen-address.ts';
 import { NarrowPaths } from './narrow-paths.ts';
 import { type HostPort, parseHostPort } from './tcp/proxy-tunnel.ts';
-import type { CarrierName, DialHandler, DialTarget } from './types.ts';
+import type { CarrierName, DialTarget, EndpointDialHandler } from './types.ts';
 import type { Wire } from './wire.ts';
 
 type Handshake = Pick<WireTarget, 'alpn' | 'isUnpinned' | 'unreachable'>;
@@ -72,7 +72,7 @@ export class Dialler {
   }
 
   /** Returns how to cancel. */
-  dial(target: DialTarget, callbacks: DialHandler): () => void {
+  dial(target: DialTarget, callbacks: EndpointDialHandler): () => void {
     const routes = this.#routesTo(target);
     if ('kind' in routes) {
       let isCancelled = false;

@@ -8,7 +8,7 @@ import { dialableAddresses } from './dialable-addresses.ts';
 import { GroveLink, type LinkRenewal, type LinkSettings } from './grove-link.ts';
 import { askIntroduction, serveIntroductions } from './introductions.ts';
 import { transportLimits } from './limits.ts';
-import { probeFingerprint } from './probe.ts';
+import { learnFingerprint } from './probe.ts';
 import { systemTimers, type TransportTimers } from './timers.ts';
 import type { Connection, Endpoint, Stream } from './types.ts';
 
@@ -96,7 +96,7 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
         },
       ),
     probe: ({ address, fingerprint }, done) => {
-      probeFingerprint(address, groveAlpn, undefined, endpoint.proxy).then(
+      learnFingerprint(address, groveAlpn, undefined, endpoint.proxy).then(
         (found) => done(found.ok && found.value === fingerprint),
         // No socket could be opened, so no new connection can be made.
         () => done(false),

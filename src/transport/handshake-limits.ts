@@ -4,7 +4,7 @@
  */
 import type { TransportLimits } from './limits.ts';
 
-export type Admission = 'accept' | 'retry';
+export type HandshakeAdmission = 'accept' | 'retry';
 
 /** One handshake in progress. */
 interface Handshake {
@@ -37,7 +37,7 @@ export class HandshakeLimits {
   }
 
   // t[impl limits.retry]
-  judge(host: string, proven: boolean): Admission {
+  judge(host: string, proven: boolean): HandshakeAdmission {
     if (proven) return 'accept';
     const crowded =
       countOf(this.#unproven, addressGroup(host)) >= this.#limits.handshakesPerUnprovenAddressMax;

@@ -11,7 +11,7 @@ import { commandTimeouts } from './named-dial.ts';
 
 // t[impl dial.probe]
 /** Resolves with the node's fingerprint or the reason why it is unknown. Never rejects. */
-export async function probeFingerprint(
+export async function learnFingerprint(
   address: string,
   alpn: string,
   timeoutMs?: number,

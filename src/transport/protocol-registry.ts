@@ -8,7 +8,7 @@ import type { TransportLimits } from './limits.ts';
 import type { ProtocolRegistration, Registration } from './types.ts';
 
 /** Why a connection is refused: its close code and the name of its counter. */
-export interface Refusal {
+export interface ConnectionRefusal {
   readonly code: number;
   readonly reason: string;
   readonly counter: 'untrusted' | 'connections_max' | 'fingerprint_max';
@@ -71,7 +71,7 @@ export class ProtocolRegistry {
     alpn: string,
     fingerprint: string,
     address?: string,
-  ): { protocol: ProtocolRegistration } | { refusal: Refusal } {
+  ): { protocol: ProtocolRegistration } | { refusal: ConnectionRefusal } {
     const entry = this.#entries.get(alpn);
     if (entry === undefined) {
       return {
@@ -89,7 +89,7 @@ export class ProtocolRegistry {
   }
 
   // t[impl limits.per-fingerprint] t[impl limits.budgets]
-  #overLimit(entry: Entry, fingerprint: string): Refusal | null {
+  #overLimit(entry: Entry, fingerprint: string): ConnectionRefusal | null {
     const { protocol, connections } = entry;
     const { limits } = this.#options;
     const inbound = [...connections].filter((connection) => connection.direction === 'inbound');

@@ -47,7 +47,7 @@ export interface DialTarget {
   readonly lookUpMs?: number;
 }
 
-export interface DialHandler {
+export interface EndpointDialHandler {
   connected(connection: Connection): void;
   failed(failure: DialFailure): void;
 }
@@ -163,7 +163,7 @@ export interface Endpoint {
   moveTo(host: '0.0.0.0' | '[::]' | '127.0.0.1'): Promise<void>;
   register(protocol: ProtocolRegistration): Registration;
   /** Exactly one of the handler's methods is called, once, unless cancelled first. Returns how to cancel. */
-  dial(target: DialTarget, handler: DialHandler): () => void;
+  dial(target: DialTarget, handler: EndpointDialHandler): () => void;
   /** The carrier of an open connection; null for an unknown id. */
   carrierOf(connectionId: string): CarrierName | null;
   stats(): EndpointStats;

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { withHostVariables } from '../../src/cli/host-variables.ts';
 import { startNode } from '../../src/daemon/index.ts';
 import { feedCloseCodes } from '../../src/inspector/contract.ts';
-import { loadUserKey, type Role } from '../../src/operator/index.ts';
+import { loadUserKey, type OperatorRole } from '../../src/operator/index.ts';
 import { ask, call, openFeed, signIn } from '../inspector/http.ts';
 import { isLongRun } from '../long-run.ts';
 import { ctl, deadlineMs } from '../processes/support.ts';
@@ -28,14 +28,14 @@ async function startLeader(quic = true) {
     expect(await ctl([...local, ...words])).toMatchObject({ exitCode: 0 });
   await run('grove', 'init', '--label', 'office');
   const env = { HOME: directory, SEEDLING_HOST: node.listening[0], SEEDLING_FINGERPRINT: node.fingerprint };
-  const giveRole = (role: Role) =>
+  const giveRole = (role: OperatorRole) =>
     run('keys', 'authorise', loadUserKey(env).fingerprint, 'ana', '--role', role);
   return {
     ...{ node, local, env, run, giveRole },
     startAgain: async () => {
       node = await startNode(options);
     },
-    pageAs: async (role: Role) => {
+    pageAs: async (role: OperatorRole) => {
       await giveRole(role);
       const page = await servePage([], env);
       return { page, session: await signIn(page) };

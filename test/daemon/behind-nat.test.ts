@@ -8,7 +8,7 @@ import { singleHubAdvice } from '../../src/daemon/problems/reach.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { enrolmentLimits } from '../../src/operator/enrolment/limits.ts';
 import { passingAlpn } from '../../src/operator/enrolment/passing-member.ts';
-import { currentPayload, versionOf } from '../../src/operator/grove-view.ts';
+import { currentPayload, wantedVersion } from '../../src/operator/grove-view.ts';
 import { askToEnrol, connectOver } from '../../src/operator/index.ts';
 import {
   decodeEnrolmentToken,
@@ -207,7 +207,7 @@ it('the version that admits a machine has its keys: directly, through a member, 
   // These machines never link, so the leader has no report of theirs.
   const [direct, passed, late] = [await stranger(), await stranger(), await stranger()];
   const opened = ({ signer }: typeof direct) => {
-    const payload = must(versionOf(office.served));
+    const payload = must(wantedVersion(office.served));
     return valuesOf(payload, signer.fingerprint).flatMap((value) =>
       isSealed(value) ? [`${value.name} ${must(openValue(payload, value, signer))}`] : [],
     );
@@ -220,7 +220,7 @@ it('the version that admits a machine has its keys: directly, through a member, 
   expect(await askToEnrol({ ...late, token: leaderOnly })).toMatchObject({ reason: { kind: 'refused' } });
   await office.run('invite', late.signer.fingerprint, 'late', '--group', 'north');
   expect(opened(late)).toEqual(wanted);
-  const south = must(versionOf(office.served)).values?.find(({ on }) => on === 'south');
+  const south = must(wantedVersion(office.served)).values?.find(({ on }) => on === 'south');
   expect(south).toMatchObject({ for: [{ fp: office.fingerprint }] });
 });
 

@@ -1,6 +1,6 @@
 /** Who is a member and who reads a secret in a grove that is founded again, on real nodes. */
 import { expect, it } from 'vitest';
-import { versionOf } from '../../src/operator/grove-view.ts';
+import { wantedVersion } from '../../src/operator/grove-view.ts';
 import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Four = [OperatedNode, OperatedNode, OperatedNode, OperatedNode];
@@ -60,7 +60,7 @@ it('found-again leaves out every member that has led since the version that it g
   expect(left_out.map(({ label }: { label: string }) => label).sort()).toEqual(['clinic-2', 'office']);
   expect(await founder.json('grove', 'members')).toMatchObject([{ label: 'clinic-1' }]);
   expect(invite).toMatch(/^grove1:/);
-  expect(JSON.stringify(versionOf(founder.served))).not.toContain(office.fingerprint);
+  expect(JSON.stringify(wantedVersion(founder.served))).not.toContain(office.fingerprint);
 });
 
 // g[verify membership.leaders-left-out] g[verify secret.carried]

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { listApps, listMappings, showApp } from '../../src/deploy/apps/methods/app-views.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
-import { versionOf } from '../../src/operator/grove-view.ts';
+import { wantedVersion } from '../../src/operator/grove-view.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { isLongRun } from '../long-run.ts';
 import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
@@ -37,7 +37,7 @@ function runsOf({ served }: OperatedNode): number {
 }
 
 function seqOf({ served }: OperatedNode): number {
-  const current = versionOf(served);
+  const current = wantedVersion(served);
   return current.ok ? current.value.seq : 0;
 }
 

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, vi } from 'vitest';
 import { type NodeOptions, startNode } from '../../src/daemon/node.ts';
 import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
-import { versionOf } from '../../src/operator/grove-view.ts';
+import { wantedVersion } from '../../src/operator/grove-view.ts';
 import { type Payload, secretsByKey } from '../../src/protocol/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { withDatabase } from '../support/migrated-database.ts';
@@ -61,7 +61,7 @@ export async function restarted(
 }
 
 export function payloadOf({ served }: OperatedNode): Payload {
-  const current = versionOf(served);
+  const current = wantedVersion(served);
   if (!current.ok) throw new Error(current.reason.message);
   return current.value;
 }

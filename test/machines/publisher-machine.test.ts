@@ -46,12 +46,12 @@ function published(from: Publisher, ...events: Parameters<typeof walk<typeof pub
 
 function actsIn(rows: readonly Row[]) {
   return rows.flatMap((row) =>
-    'act' in row && row.act === 'publishChange' ? [row.with as PublishInput] : [],
+    'act' in row && row.act === 'signAndStore' ? [row.with as PublishInput] : [],
   );
 }
 
 const publishes = (wanted: object, current: typeof membership | null): Row => ({
-  act: 'publishChange',
+  act: 'signAndStore',
   with: { request: wanted, current: current?.version ?? null },
 });
 const holdOver = { type: 'xstate.after.holdTimeout.publisher.holding' } as never;

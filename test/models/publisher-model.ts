@@ -90,7 +90,7 @@ function alphabet({ start, memory, surroundings, reach }: Moment<PublisherMachin
   return [...may, ...answers({ memory, surroundings }, grows)];
 }
 
-/** Answers of `publishChange`: stored, refused, paused, or nothing changed. */
+/** Answers of `signAndStore`: stored, refused, paused, or nothing changed. */
 function answers(
   { memory, surroundings }: Pick<Moment<PublisherMachine, PublisherMemory>, 'memory' | 'surroundings'>,
   grows: boolean,

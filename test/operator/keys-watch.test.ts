@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { keysFileName, openAuthorisedKeys } from '../../src/operator/keys.ts';
 import { narrowedMs, otherChangesMax } from '../../src/operator/keys-watch.ts';
-import { systemTimers } from '../../src/operator/timers.ts';
+import { backgroundTimers } from '../../src/operator/timers.ts';
 
 const fingerprint = 'a'.repeat(64);
 const line = `${fingerprint} ana\n`;
@@ -35,10 +35,10 @@ async function openBusy(text: string | null, meanwhile: (path: string) => void =
     report: (problem) => expect.fail(problem),
     settleMs: 1,
     timers: {
-      ...systemTimers,
+      ...backgroundTimers,
       setTimeout: (callback, delayMs) => {
         if (delayMs === narrowedMs) narrowed(callback);
-        return systemTimers.setTimeout(callback, delayMs);
+        return backgroundTimers.setTimeout(callback, delayMs);
       },
     },
   });

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { methods } from '../../src/daemon/methods/index.ts';
-import type { Role } from '../../src/operator/index.ts';
+import type { OperatorRole } from '../../src/operator/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { type OperatorNode, rawConnection, sendRaw, startNode } from './fixture.ts';
@@ -26,7 +26,7 @@ function run(...argv: readonly string[]) {
   return ctl(['--data-dir', node.directory, ...argv]);
 }
 
-async function connectAs(role: Role) {
+async function connectAs(role: OperatorRole) {
   expect((await run('keys', 'authorise', ci.fingerprint, 'ci', '--role', role)).exitCode).toBe(0);
   return node.connect(ci);
 }
@@ -34,7 +34,7 @@ async function connectAs(role: Role) {
 describe('the roles of keys', () => {
   // i[verify roles.table]
   it('only methods of params, sources, trials and requests to members are open to publish, and no method that changes keys or apps to read', () => {
-    const needing = (role: Role) => methodNames.filter((name) => methodRoles[name] === role);
+    const needing = (role: OperatorRole) => methodNames.filter((name) => methodRoles[name] === role);
     const ofParamsOrTrials =
       /^\/grove\/(params|sources|trial|apply|retry|restart|rollback|diagnose|revert|undo|withdraw)\b/;
     expect(needing('publish').filter((name) => !ofParamsOrTrials.test(name))).toEqual([]);
@@ -57,7 +57,7 @@ describe('the roles of keys', () => {
         if (!answer.ok && answer.reason.code === 'unauthorized') refused[method] = answer.reason.details;
       }
       const expected = Object.entries(methodRoles)
-        .filter(([, needed]) => (higher as readonly Role[]).includes(needed))
+        .filter(([, needed]) => (higher as readonly OperatorRole[]).includes(needed))
         .map(([method, needed]) => [method, { role, role_needed: needed }]);
       expect(refused).toEqual(Object.fromEntries(expected));
     },

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { deployStoreExtension, openDeployStore } from '../../src/deploy/store/index.ts';
 import { healingNote, recordSerialNote, rejoinRouteNote } from '../../src/ports/index.ts';
 import { payloadView } from '../../src/protocol/index.ts';
-import { Connection } from '../../src/store/database.ts';
+import { SqlConnection } from '../../src/store/database.ts';
 import { salvage } from '../../src/store/healing/salvage.ts';
 import { HealingStore, readRecoveryCopies, readRecoveryFile } from '../../src/store/index.ts';
 import { appOf } from '../deploy/apps/actors/app-fixture.ts';
@@ -201,7 +201,7 @@ it('with a raised capacity the reserve holds two versions, and a healing saves o
   expect(store.space.heldBytes()).toBeGreaterThan(2 * capacity.bytes);
   expect(statSync(join(directory, 'grove.db-wal')).size).toBeGreaterThan(4 * capacity.bytes);
 
-  const damaged = new Connection({ path: ':memory:', durability: 'normal', image: store.image() });
+  const damaged = new SqlConnection({ path: ':memory:', durability: 'normal', image: store.image() });
   onTestFinished(() => damaged.close());
   damaged.execute(`UPDATE grove_versions SET payload = zeroblob(${17 * 1_048_576})`);
   const saved = openDeployStore({ directory: ':memory:', image: salvage(damaged).image });

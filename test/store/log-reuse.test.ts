@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
-import { Connection } from '../../src/store/database.ts';
+import { SqlConnection } from '../../src/store/database.ts';
 import { openStore, StoreError } from '../../src/store/index.ts';
 import { event, payloadCommit, text } from './payload-fixture.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
@@ -33,7 +33,7 @@ it('events are written, with a warning, when the disk has no room for the checkp
   const warnings: string[] = [];
   const store = openStore({ directory, warn: (message) => void warnings.push(message) });
   for (let seq = 1; seq <= 20; seq += 1) store.commitPayload(payloadCommit(seq, {}, { role: 'leader' }));
-  const checkpoint = vi.spyOn(Connection.prototype, 'pragma').mockImplementation(() => {
+  const checkpoint = vi.spyOn(SqlConnection.prototype, 'pragma').mockImplementation(() => {
     throw new StoreError('disk_full', 'the disk is full');
   });
   onTestFinished(() => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openDeployStore } from '../../src/deploy/store/index.ts';
-import { Connection } from '../../src/store/database.ts';
+import { SqlConnection } from '../../src/store/database.ts';
 import { migrate, migrationsDirectory, readMigrations, schemaVersion } from '../../src/store/migrate.ts';
 import {
   event,
@@ -203,7 +203,7 @@ describe('a database of an earlier version', () => {
       name: '0002-broken.sql',
       sql: 'CREATE TABLE half (a TEXT); INSERT INTO nowhere VALUES (1);',
     };
-    const connection = new Connection({ path: file, durability: 'full' });
+    const connection = new SqlConnection({ path: file, durability: 'full' });
     expect(() => migrate(connection, [...readMigrations().slice(0, 1), broken])).toThrow('nowhere');
     expect(schemaVersion(connection)).toBe(1);
     expect(() => connection.prepare('SELECT * FROM half').get()).toThrow('no such table');

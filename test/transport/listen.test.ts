@@ -4,7 +4,7 @@ import {
   createEndpoint,
   createEphemeralIdentity,
   dialableAddresses,
-  probeFingerprint,
+  learnFingerprint,
 } from '../../src/transport/index.ts';
 import {
   alpn,
@@ -185,11 +185,11 @@ onBothCarriers('dialling', (carrier) => {
         return { code: 1, reason: '' };
       },
     });
-    const probe = () => probeFingerprint(firstAddress(server), alpn);
+    const probe = () => learnFingerprint(firstAddress(server), alpn);
     expect(await probe()).toEqual({ ok: true, value: server.fingerprint });
     expect(await probe()).toEqual({ ok: true, value: server.fingerprint });
     await expect.poll(() => new Set(asked).size).toBe(2);
-    expect(await probeFingerprint('nonsense', alpn)).toMatchObject({
+    expect(await learnFingerprint('nonsense', alpn)).toMatchObject({
       ok: false,
       reason: { kind: 'invalid_address' },
     });

@@ -1,7 +1,7 @@
 /** `keys …`: lists, adds, revokes and confirms the keys of operators. */
 
 import { Option } from 'commander';
-import { findNamed, type Role, roles } from '../../operator/index.ts';
+import { findNamed, type OperatorRole, roles } from '../../operator/index.ts';
 import { normalisePeerAddress } from '../../protocol/index.ts';
 import { plainLabel } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
@@ -64,7 +64,7 @@ async function authorise(
   context: CommandContext,
   name: string,
   given: string | undefined,
-  { role }: { readonly role?: Role },
+  { role }: { readonly role?: OperatorRole },
 ): Promise<void> {
   const { request, output } = context;
   if (given === undefined && role === undefined)

@@ -4,7 +4,7 @@ import * as z from 'zod';
 
 import { hasSignedApps } from '../../deploy/apps/methods/signer-notes.ts';
 import { type DeployCall, method } from '../../deploy/method.ts';
-import { publishChange } from '../../deploy/rollouts/methods/publish/publish.ts';
+import { guardAndSubmit } from '../../deploy/rollouts/methods/publish/publish.ts';
 import type { Published } from '../../deploy/rollouts/methods/publish/results.ts';
 import {
   type AfterRemoval,
@@ -19,7 +19,7 @@ import {
   groupsSchema,
   labelSchema,
   leadingKeys,
-  type MembersChanged,
+  type MemberListChanged,
   Names,
   namedMembers,
   nameSchema,
@@ -27,14 +27,14 @@ import {
   refuse,
   refuseStranding,
   result,
-  versionOf,
+  wantedVersion,
 } from '../../operator/index.ts';
 import { encodeInvite, printable, refusalOf, refuseField, usesLevels } from '../../protocol/index.ts';
 import type { Member, Refusal, Result } from '../../protocol/types.ts';
 import { fingerprintProblem, type Named, plainFingerprint } from '../../text/index.ts';
 
 /** The fields of `Published` are there when the change also concerns groups or own values. */
-export interface Renamed extends MembersChanged, AfterRemoval, Partial<Omit<Published, 'seq'>> {}
+export interface Renamed extends MemberListChanged, AfterRemoval, Partial<Omit<Published, 'seq'>> {}
 
 export interface Invited extends Renamed {
   /** The text for `/grove/join`; null when the node has no address that others can dial. */
@@ -72,7 +72,7 @@ export const inviteMethods = {
         ...options
       },
     ) => {
-      const current = versionOf(call.node);
+      const current = wantedVersion(call.node);
       const groups = current.ok ? new Names(current.value).spellGroups(named) : named;
       const signers = hasSignedApps(call.node) && { needs_signers: true as const };
       const member = findMember(call.node, name);
@@ -89,7 +89,9 @@ export const inviteMethods = {
         const { fingerprint } = member.value;
         const joins = groups.map((group) => ({ name: group, add: [fingerprint], remove: [] }));
         const joined =
-          joins.length === 0 ? null : await publishChange(call, { kind: 'settings', groups: joins }, options);
+          joins.length === 0
+            ? null
+            : await guardAndSubmit(call, { kind: 'settings', groups: joins }, options);
         if (joined?.ok === false) return joined;
         const invite = await inviteText(call, fingerprint, at);
         return {
@@ -120,7 +122,7 @@ export const inviteMethods = {
       const outcome =
         groups.length === 0
           ? await change(call, wanted, options, counted, [], [stranding])
-          : await publishChange(call, { ...wanted, groups }, options, {
+          : await guardAndSubmit(call, { ...wanted, groups }, options, {
               answered: counted,
               objections: [stranding],
             });
@@ -153,13 +155,13 @@ export const inviteMethods = {
       if (!member.ok) return member;
       const { fingerprint: fp } = member.value;
       const wanted = { kind: 'rename' as const, fp, label, ...replacing(replace) };
-      const current = versionOf(call.node);
+      const current = wantedVersion(call.node);
       // The member gets the groups and own values of the one that it replaces.
       const mayInherit = replace === true && current.ok && usesLevels(current.value);
       const replaced = holdersOf(call, wanted, replace);
       const stranding = refuseStranding(call.node, replaced[0]);
       const outcome = mayInherit
-        ? await publishChange(call, wanted, options, { answered: counted, objections: [stranding] })
+        ? await guardAndSubmit(call, wanted, options, { answered: counted, objections: [stranding] })
         : await change(call, wanted, options, counted, [], [stranding]);
       return outcome.ok
         ? {

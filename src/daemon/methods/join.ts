@@ -24,7 +24,7 @@ import {
   type TokenCreated,
   tokenNotes,
   usesMax,
-  versionOf,
+  wantedVersion,
 } from '../../operator/index.ts';
 import type { ParsedBy } from '../../operator/method.ts';
 import {
@@ -170,7 +170,7 @@ async function checkGroups(
   named: readonly string[],
   accepting: Accepting,
 ): Promise<Result<{ readonly groups: readonly string[]; readonly notes: readonly string[] }, Refusal>> {
-  const current = versionOf(node);
+  const current = wantedVersion(node);
   // Outside a grove the service has the refusal.
   if (named.length === 0 || !current.ok) return { ok: true, value: { groups: named, notes: [] } };
   const groups = new Names(current.value).spellGroups(named);
@@ -187,7 +187,7 @@ async function checkGroups(
 // g[impl capacity.token]
 /** Warns when tokens admit more machines than fit. No operator is present later, when an enrolment is refused. */
 function roomNotes({ node, enrolment }: DeployCall, uses: number): readonly string[] {
-  const current = versionOf(node);
+  const current = wantedVersion(node);
   if (!current.ok) return [];
   const { members_left, bytes_max } = roomOf(current.value);
   const promised = enrolment.service

@@ -32,7 +32,7 @@ export function journalLine(json: string, { keepsJson }: { readonly keepsJson: b
 }
 
 /** Why the daemon ends, for standard error. In the journal each line is an error. */
-export function refusalText(message: string, { journal }: { readonly journal: boolean }): string {
+export function lastWordsOf(message: string, { journal }: { readonly journal: boolean }): string {
   const text = `seedlingd: ${message}`;
   return `${journal ? text.replace(/^/gm, '<3>') : text}\n`;
 }

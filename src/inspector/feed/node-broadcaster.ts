@@ -1,5 +1,5 @@
 /** Connects the broadcaster of the feeds and the rounds of their queries to a running node. */
-import type { Role } from '../../operator/index.ts';
+import type { OperatorRole } from '../../operator/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import type { InspectedNode, InspectorLog } from '../inspected-node.ts';
 import { Rounds } from '../queries/rounds.ts';
@@ -12,7 +12,7 @@ interface BroadcasterParts {
 }
 
 /** The broadcaster inspects the node's actors until it is closed. `role` is that of its own rounds. */
-export function createBroadcaster(parts: BroadcasterParts, role: Role): FeedBroadcaster {
+export function createBroadcaster(parts: BroadcasterParts, role: OperatorRole): FeedBroadcaster {
   const { node, clock, log } = parts;
   const { supervisor, served, fingerprint } = node;
   const rounds = createRounds(parts, role);
@@ -20,7 +20,7 @@ export function createBroadcaster(parts: BroadcasterParts, role: Role): FeedBroa
 }
 
 /** Rounds whose answers are those that a key with this role gets. */
-export function createRounds({ node, clock, log }: BroadcasterParts, role: Role): Rounds {
+export function createRounds({ node, clock, log }: BroadcasterParts, role: OperatorRole): Rounds {
   return new Rounds({
     node: {
       served: node.served,

@@ -7,7 +7,7 @@ import type { Refusal, Result } from '../../protocol/types.ts';
 import { fingerprintProblem, plainFingerprint } from '../../text/index.ts';
 import { change, execute, membership, numbered } from '../change.ts';
 import { findMember, findRevoked } from '../find-member.ts';
-import { signedPayloadOf, versionOf } from '../grove-view.ts';
+import { signedPayloadOf, wantedVersion } from '../grove-view.ts';
 import { type MethodCall, method, result } from '../method.ts';
 import { acceptOptions, changeOptions, requestIdSchema } from '../params.ts';
 import type { Changed, Empty, StoredPayload } from '../results.ts';
@@ -74,7 +74,7 @@ export const groveMethods = {
     role: 'read',
     result: result<RoomUse>(),
     run: ({ node }) => {
-      const current = versionOf(node);
+      const current = wantedVersion(node);
       return current.ok ? { ok: true, value: roomUseOf(current.value) } : current;
     },
   }),

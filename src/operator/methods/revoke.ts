@@ -8,7 +8,7 @@ import { afterRemoval } from '../after-removal.ts';
 import { change, counted, numbered } from '../change.ts';
 import { findMember, revokedNames } from '../find-member.ts';
 import { findNamed } from '../find-named.ts';
-import { versionOf } from '../grove-view.ts';
+import { wantedVersion } from '../grove-view.ts';
 import { type MethodCall, method, result } from '../method.ts';
 import { leadingKeys } from '../next-leaders.ts';
 import { changeOptions, recoverySchema } from '../params.ts';
@@ -43,7 +43,7 @@ export const revokeMethods = {
         ...options
       },
     ) => {
-      const current = versionOf(call.node);
+      const current = wantedVersion(call.node);
       if (!current.ok) return current;
       const found = findKeys(call, current.value, [name, ...others], recovery !== undefined || destroyed);
       if (!found.ok) return found;

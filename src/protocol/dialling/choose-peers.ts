@@ -40,11 +40,11 @@ export function choosePeers(view: PeersView): Drawn<readonly PeerEntry[]> {
   const all = [...known.filter(isLinked), ...others];
   const ranks = all.map((name) => [isMarkShared(book[name]), mayAnswer(book[name]), true].indexOf(true));
   const ordered = [0, 1, 2].flatMap((rank) => all.filter((_, index) => ranks[index] === rank));
-  return [entriesOf(view, [own.fingerprint, ...ordered]), random];
+  return [peerEntriesOf(view, [own.fingerprint, ...ordered]), random];
 }
 
 /** The address entries of these members, in order, as many as fit one `peers` message. */
-export function entriesOf(view: PeersView, fingerprints: readonly string[]): readonly PeerEntry[] {
+export function peerEntriesOf(view: PeersView, fingerprints: readonly string[]): readonly PeerEntry[] {
   const entries: PeerEntry[] = [];
   for (const fingerprint of fingerprints) {
     if (entries.length === peersEntriesMax) break;

@@ -6,7 +6,7 @@ import { isPrivateAddress } from '../joining/behind-nat.ts';
 import { parseAddress } from './address.ts';
 import { type BookRow, hasReach, isMarkShared, mayAnswer, type SavedRow } from './book.ts';
 import { parseNamedAddress } from './named-address.ts';
-import type { DialTarget } from './plan-round.ts';
+import type { PeerTarget } from './plan-round.ts';
 
 interface HubView<Row = BookRow> {
   readonly book: Readonly<Record<string, Row>>;
@@ -28,7 +28,7 @@ export function isHub({ book, linked }: HubView<Pick<SavedRow, 'addresses'>>): b
 
 // g[impl dial.find-hubs]
 /** Which of these linked peers a hub probes next, and where: the one that linked last, and those that name their address first. */
-export function nextProbe(view: HubView, among: readonly string[]): DialTarget | null {
+export function nextProbe(view: HubView, among: readonly string[]): PeerTarget | null {
   const unprobed = among.flatMap((fingerprint) => {
     const row = view.book[fingerprint];
     const isDue = row?.direction === 'inbound' && !row.isProbed && !row.metered && !isMarkShared(row);

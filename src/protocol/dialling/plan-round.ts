@@ -23,7 +23,7 @@ export interface DialView extends ReachView {
   readonly random: RandomState;
 }
 
-export interface DialTarget {
+export interface PeerTarget {
   readonly address: string;
   readonly fingerprint: string;
 }
@@ -31,7 +31,7 @@ export interface DialTarget {
 interface PlannedDial {
   readonly fingerprint: string;
   /** In the order they are raced. */
-  readonly targets: readonly DialTarget[];
+  readonly targets: readonly PeerTarget[];
   /** The link is to replace another one. */
   readonly trading: boolean;
 }

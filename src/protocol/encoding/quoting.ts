@@ -32,7 +32,7 @@ const lineProblem = 'has a line break or a control character';
 
 // i[impl app.template-values]
 /** `{{name}}`: inserts the value unchanged and refuses line breaks. */
-export const plain: Helper = (value) =>
+export const plainHelper: Helper = (value) =>
   breaksLine.test(value)
     ? refuse(
         `${lineProblem}: write {{name | shell}} or {{name | json}} to quote it, or {{{name}}} to take it as it is`,

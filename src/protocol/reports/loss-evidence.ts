@@ -23,7 +23,7 @@ import {
   type VerifiedReport,
 } from './relay-part.ts';
 import { detailsOf, type Upstream, upstreamPrefixOf } from './report-details.ts';
-import { historyOf } from './report-history.ts';
+import { reportHistoryOf } from './report-history.ts';
 
 export interface EvidenceState {
   /** The upstream neighbour that this node's report names: the next hop towards the leader, if there was one. */
@@ -118,7 +118,7 @@ export class Evidence extends RelayPart<EvidenceState, 'save', 'known' | 'lost'>
       const known = {
         report,
         heardMs,
-        ...historyOf(before, report, heardMs, leads),
+        ...reportHistoryOf(before, report, heardMs, leads),
         isRelayed,
         ...(leads && isRelayed && from?.process !== undefined && { deliveredBy: from.process }),
         ...(ended !== undefined && { ended }),

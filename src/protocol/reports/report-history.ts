@@ -28,7 +28,7 @@ export interface ReportHistory {
 type Earlier = ReportHistory & { readonly report: Report };
 
 // g[impl report.since]
-export function historyOf(
+export function reportHistoryOf(
   before: Earlier | undefined,
   report: Report,
   heardMs: number,

@@ -1,6 +1,6 @@
 /** The room inside a database and its log. The table `reserve` holds only zeros, and is no part of the schema: only members make it. */
 import { statSync } from 'node:fs';
-import type { Connection } from '../database.ts';
+import type { SqlConnection } from '../database.ts';
 import type { GroveTables } from '../grove-tables.ts';
 import { schemaVersion } from '../migrate.ts';
 
@@ -24,7 +24,7 @@ export interface DatabaseSpace {
   vacuum(): void;
 }
 
-export function databaseSpace(connection: Connection, { history }: GroveTables): DatabaseSpace {
+export function databaseSpace(connection: SqlConnection, { history }: GroveTables): DatabaseSpace {
   const bytesOf = (sql: string) =>
     connection.prepare<{ readonly bytes: number | null }>(sql).get()?.bytes ?? 0;
   const pagesBytes = (count: string) =>

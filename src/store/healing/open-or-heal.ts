@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { healingNote, lostWritesNote, recordSerialNote } from '../../ports/index.ts';
 import type { StoreCondition } from '../../ports/store-care.ts';
 import { isError } from '../../protocol/index.ts';
-import { Connection, withConnection } from '../database.ts';
+import { SqlConnection, withConnection } from '../database.ts';
 import { databaseName } from '../database-files.ts';
 import { type DirectoryLock, lockDirectory } from '../lock.ts';
 import type { NodeStore } from '../node-store.ts';
@@ -294,7 +294,9 @@ function readImage(path: string): Uint8Array | null {
       // Without a log the file is the whole database, and SQLite would have to make a log to read it.
       if (!statSync(`${path}-wal`, { throwIfNoEntry: false })?.size)
         return readFileSync(path).fill(1, 18, 20);
-      return withConnection(new Connection({ path, isReadOnly: true }), (connection) => connection.image());
+      return withConnection(new SqlConnection({ path, isReadOnly: true }), (connection) =>
+        connection.image(),
+      );
     });
   } catch (error) {
     // A file that is too short for a header gives a `RangeError`.

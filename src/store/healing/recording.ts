@@ -2,7 +2,7 @@
 
 import { recordSerialNote } from '../../ports/index.ts';
 import type { GroveFloor, PeerRow } from '../../ports/store.ts';
-import type { Connection } from '../database.ts';
+import type { SqlConnection } from '../database.ts';
 import type { GroveTables } from '../grove-tables.ts';
 
 export interface Recording {
@@ -22,7 +22,7 @@ export interface Recording {
 }
 
 export function recordingOf(
-  connection: Connection,
+  connection: SqlConnection,
   { membership, floors, notes, peers }: GroveTables,
 ): Recording {
   const changes = connection.prepare<{ readonly count: number }>('SELECT total_changes() AS count');

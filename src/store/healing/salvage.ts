@@ -2,7 +2,7 @@
  * Copies the rows that can still be read from a damaged database into a new one in memory. It goes by the whole schema of `migrations`,
  * so that a store without an extension saves the extension's rows too.
  */
-import { Connection, type SqlValue, withConnection } from '../database.ts';
+import { SqlConnection, type SqlValue, withConnection } from '../database.ts';
 import { salvagedHistoryBytesMax } from '../limits.ts';
 import { migrate, schemaVersion, shippedMigrations } from '../migrate.ts';
 import { isSqliteError, StoreError } from '../store-error.ts';
@@ -21,8 +21,8 @@ const filePageBytes = 4_096;
 
 // g[impl healing.salvage]
 /** `damaged` is null when the database cannot be opened at all. */
-export function salvage(damaged: Connection | null): Salvage {
-  return withConnection(new Connection({ path: ':memory:', pageBytes: filePageBytes }), (fresh) => {
+export function salvage(damaged: SqlConnection | null): Salvage {
+  return withConnection(new SqlConnection({ path: ':memory:', pageBytes: filePageBytes }), (fresh) => {
     const migrations = shippedMigrations();
     // The damage may have come with the reboot of an upgrade, so the rows are copied in their own schema.
     migrate(fresh, migrations.slice(0, damaged === null ? 0 : (readable(() => schemaVersion(damaged)) ?? 0)));
@@ -46,7 +46,7 @@ const ownTables = [
 
 /** The database without its membership and everything that came with payloads. `kept` names further tables that stay. */
 export function withoutGrove(image: Uint8Array, kept: readonly string[]): Uint8Array {
-  return withConnection(new Connection({ path: ':memory:', image }), (connection) => {
+  return withConnection(new SqlConnection({ path: ':memory:', image }), (connection) => {
     for (const table of tablesOf(connection))
       if (table.startsWith('grove_') && ![...ownTables, ...kept].includes(table))
         connection.execute(`DELETE FROM ${table}`);
@@ -56,13 +56,13 @@ export function withoutGrove(image: Uint8Array, kept: readonly string[]): Uint8A
 
 /** For the simulation: a database in which this table cannot be read. */
 export function withoutTable(image: Uint8Array, table: string): Uint8Array {
-  return withConnection(new Connection({ path: ':memory:', image }), (connection) => {
+  return withConnection(new SqlConnection({ path: ':memory:', image }), (connection) => {
     connection.execute(`PRAGMA foreign_keys = off; DROP TABLE ${table}`);
     return connection.image();
   });
 }
 
-function tablesOf(connection: Connection): readonly string[] {
+function tablesOf(connection: SqlConnection): readonly string[] {
   return connection
     .prepare<{ readonly name: string }>(
       "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'",
@@ -72,7 +72,7 @@ function tablesOf(connection: Connection): readonly string[] {
 }
 
 /** Copies up to the first page that cannot be read. Returns whether every row was copied. */
-function copyTable(damaged: Connection, fresh: Connection, table: string): boolean {
+function copyTable(damaged: SqlConnection, fresh: SqlConnection, table: string): boolean {
   const columns = fresh
     .prepare<{ readonly name: string }>('SELECT name FROM pragma_table_info(?)')
     .all(table)
@@ -100,7 +100,7 @@ function hasWholeJson(row: Row): boolean {
 }
 
 /** Rows whose parent is lost, and mappings without their progress. */
-function deleteOrphans(fresh: Connection): void {
+function deleteOrphans(fresh: SqlConnection): void {
   if (!tablesOf(fresh).includes('apps')) return;
   fresh.execute(`DELETE FROM grove_param_mappings WHERE app_name NOT IN (SELECT name FROM apps)
     OR (app_name, app_param_name) NOT IN (SELECT app_name, app_param_name FROM grove_mapping_progress)`);

@@ -12,7 +12,7 @@ import { randomUUID } from 'node:crypto';
 import { linkSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { runningPid, syncDirectory } from '../../files/index.ts';
-import { Connection, withConnection } from '../database.ts';
+import { SqlConnection, withConnection } from '../database.ts';
 import { databaseName, logName } from '../database-files.ts';
 import type { StoreLog } from '../log.ts';
 import { schemaVersion } from '../migrate.ts';
@@ -121,7 +121,7 @@ function readFileAlone(directory: string): Counters {
 }
 
 function readCounters(path: string): Counters {
-  return withConnection(new Connection({ path, isReadOnly: true }), (connection) => {
+  return withConnection(new SqlConnection({ path, isReadOnly: true }), (connection) => {
     connection.checkPages();
     const tables = connection.prepare('SELECT 1 FROM sqlite_schema WHERE name = ?');
     const highest = (column: string, table: string, where = 'true') => {

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { NodeResources } from '../../../actors/node-resources.ts';
 import { createPayloadCache } from '../../../actors/payloads/payload-cache.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
-import { publishChange } from '../../../actors/payloads/publish-change.ts';
+import { signAndStore } from '../../../actors/payloads/publish-change.ts';
 import { openDeployStore } from '../../../src/deploy/store/index.ts';
 import { signPayload } from '../../../src/protocol/index.ts';
 import { examplePayload, leader, noon } from '../../protocol/fixtures.ts';
@@ -16,7 +16,7 @@ it('a payload with a field of a newer program is forwarded, and the leader refus
   const { signed, digest } = signPayload({ ...examplePayload(), quorum: 3 }, leader);
   cache.put(signed, digest);
   const ports = { store, signer: leader, clock: { now: () => noon } };
-  const publish = publishChange({
+  const publish = signAndStore({
     ports,
     cache,
     work: plainWork,

@@ -7,7 +7,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
-import { loadUserKey, type Role } from '../../../src/operator/index.ts';
+import { loadUserKey, type OperatorRole } from '../../../src/operator/index.ts';
 import { canSeparate, layInternet } from '../../processes/namespaces.ts';
 import { createPlace, ctlProgram, startChild } from '../../processes/support.ts';
 import { browserOf, findChromium, goTo, startChromium } from '../browser.ts';
@@ -138,7 +138,7 @@ async function startFleet() {
   const chromium = await startChromium(onLaptop);
   onTestFinished(() => chromium.close());
   const browser = browserOf(chromium);
-  async function pageOf(name: string, role: Role): Promise<Page> {
+  async function pageOf(name: string, role: OperatorRole): Promise<Page> {
     const env = { HOME: place.directory(name), SEEDLING_FINGERPRINT: leader.fingerprint };
     await onLeader('keys', 'authorise', loadUserKey(env).fingerprint, name, '--role', role);
     const ctl = startChild(ctlProgram, ['page', '--host', `${office.ip}:7891`], env, 'none', laptop.enter);

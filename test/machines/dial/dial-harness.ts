@@ -10,7 +10,7 @@ import type {
 } from '../../../machines/dial/dial-events.ts';
 import { dialMachine } from '../../../machines/dial/dial-machine.ts';
 import type { DialEvent } from '../../../machines/dial/dial-setup.ts';
-import type { DialTarget } from '../../../src/protocol/index.ts';
+import type { PeerTarget } from '../../../src/protocol/index.ts';
 import { ManualClock } from '../manual-clock.ts';
 
 /** How an address answers a dial; `null` for never. */
@@ -79,7 +79,7 @@ export function fakeDialAddress(network: FakeNetwork, clock: ManualClock) {
 }
 
 function fakeProbeAddress(network: FakeNetwork, clock: ManualClock) {
-  return fromCallback<AnyEventObject, DialTarget>(({ input, sendBack }) => {
+  return fromCallback<AnyEventObject, PeerTarget>(({ input, sendBack }) => {
     network.probes.push(input.address);
     const isReached = network.answers.has(input.address);
     clock.setTimeout(() => sendBack({ type: 'address.probed', ...input, isReached }), 100);

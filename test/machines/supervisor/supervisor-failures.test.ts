@@ -1,6 +1,6 @@
 /** The supervisor and its children that fail, members that seem to be revoked, and the end. */
 import { describe, expect, it } from 'vitest';
-import { initialContext } from '../../../machines/supervisor/supervisor-context.ts';
+import { initialSupervisorContext } from '../../../machines/supervisor/supervisor-context.ts';
 import { base, take } from '../../../machines/supervisor/supervisor-setup.ts';
 import { leader } from '../../protocol/fixtures.ts';
 import { membershipOf, outsider, second, third } from '../grove-fixtures.ts';
@@ -225,7 +225,7 @@ describe('an event for a stopped actor', () => {
   ] as const)('is dropped: %s', (_title, effect) => {
     const machine = base
       .extend({ actions: { send: take(() => ({ changes: {}, effects: [effect] })) } })
-      .createMachine({ context: ({ input }) => initialContext(input), entry: 'send' });
+      .createMachine({ context: ({ input }) => initialSupervisorContext(input), entry: 'send' });
     expect(begin(machine, inputOf()).rows).toEqual([]);
   });
 });

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { seedRandom } from '../../../src/protocol/crypto/random.ts';
 import { parseAddress } from '../../../src/protocol/dialling/address.ts';
 import { type Book, emptyRow, type KnownAddress } from '../../../src/protocol/dialling/book.ts';
-import { choosePeers, entriesOf } from '../../../src/protocol/dialling/choose-peers.ts';
+import { choosePeers, peerEntriesOf } from '../../../src/protocol/dialling/choose-peers.ts';
 import { hintsPerSenderMax } from '../../../src/protocol/dialling/dial-limits.ts';
 import { type HintContext, judgeHints } from '../../../src/protocol/dialling/judge-hints.ts';
 import { addressesPerPeerMax, peersEntriesMax, peersLineBytesMax } from '../../../src/protocol/limits.ts';
@@ -171,7 +171,7 @@ describe('telling peers', () => {
     const heard: KnownAddress = { ...said, address: '[2001:db8::8]:7891', from: stranger };
     const book = { [member]: { ...emptyRow, addresses: [said, heard], lastSeenAt: at } };
     const announced = (linked: Readonly<Record<string, number>>) =>
-      entriesOf({ ...view, book, linked }, [member]);
+      peerEntriesOf({ ...view, book, linked }, [member]);
     expect(announced({ [member]: 1 })).toEqual([
       { fingerprint: member, addresses: [said.address], last_seen: at },
     ]);
@@ -215,10 +215,10 @@ describe('telling peers', () => {
       [member]: { ...emptyRow, addresses: [proven('192.0.2.22:1'), hinted], lastSeenAt: at },
       [stranger]: { ...emptyRow, addresses: [hinted], lastSeenAt: at },
     };
-    expect(entriesOf({ ...view, book }, [member, stranger, 'f'.repeat(64), own])).toEqual([
+    expect(peerEntriesOf({ ...view, book }, [member, stranger, 'f'.repeat(64), own])).toEqual([
       { fingerprint: member, addresses: ['192.0.2.22:1'], last_seen: at },
       { fingerprint: own, addresses: ['192.0.2.1:7891'], last_seen: at },
     ]);
-    expect(entriesOf({ ...view, book }, Array(100).fill(member))).toHaveLength(peersEntriesMax);
+    expect(peerEntriesOf({ ...view, book }, Array(100).fill(member))).toHaveLength(peersEntriesMax);
   });
 });

@@ -14,7 +14,7 @@ import {
   helpers,
   memberLabelName,
   nameInFile,
-  plain,
+  plainHelper,
   printable,
 } from '../../../protocol/index.ts';
 import type { Result } from '../../../protocol/types.ts';
@@ -197,7 +197,7 @@ function valueTagOf(token: Token, scope: Scope): ValueTag {
       isRaw: true,
     };
   const [written = '', helperName, ...more] = content.split('|').map((part) => part.trim());
-  const helper = helperName === undefined ? plain : helperNamed(helperName);
+  const helper = helperName === undefined ? plainHelper : helperNamed(helperName);
   if (helper === undefined || more.length > 0) {
     const problem = `after the bar comes one of ${[...helperNames, bytesHelperName].join(', ')}`;
     throw new ForeignTag(at, `${shownTag(token)}: ${withHint(problem, helperName ?? '', helperNames)}`);

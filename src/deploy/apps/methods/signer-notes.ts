@@ -1,6 +1,6 @@
 /** Warns when an operator hands out or publishes a list of signers that is not the newest. */
 
-import { versionOf } from '../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../operator/grove-view.ts';
 import { comparedListNotes, readSignedApp, type SignerList, usesApps } from '../../../protocol/index.ts';
 import type { Change } from '../../../protocol/types.ts';
 import type { DeployNode, DeployView } from '../../method.ts';
@@ -8,7 +8,7 @@ import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../index.ts';
 import { groveSigners } from './grove-signers.ts';
 
 export function hasSignedApps(node: DeployNode): boolean {
-  const current = versionOf(node);
+  const current = wantedVersion(node);
   return current.ok && usesApps(current.value);
 }
 

@@ -11,7 +11,7 @@
 import type { NotesAccess } from '../../../ports/index.ts';
 import { healingNote } from '../../../ports/index.ts';
 import { assert } from '../../../protocol/index.ts';
-import type { Connection } from '../../../store/database.ts';
+import type { SqlConnection } from '../../../store/database.ts';
 import { type Declared, write } from '../../../store/write-needs.ts';
 import type { AppChange, AppRow, AppStore } from '../ports/app-store.ts';
 import type { RecordedApp } from '../ports/recorded-app.ts';
@@ -32,7 +32,7 @@ import { digestOf } from './recorded-apps.ts';
 
 /** The store of apps, in which an app that a healing has lost is revived when its definition comes back. */
 export function revivingApps(
-  connection: Connection,
+  connection: SqlConnection,
   apps: Declared<AppStore>,
   notes: NotesAccess,
 ): Declared<AppStore> {

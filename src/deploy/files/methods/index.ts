@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { namingTheLeader } from '../../../operator/change.ts';
 import type { Refused } from '../../../operator/errors.ts';
-import { versionOf } from '../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../operator/grove-view.ts';
 import { uploadPiecesMax } from '../../../operator/limits.ts';
 import { result } from '../../../operator/method.ts';
 import { sha256Schema } from '../../../operator/params.ts';
@@ -72,7 +72,7 @@ export const filesMethods = {
     run: async (call, { source, from, is_later_round }) => {
       const begun =
         refuseUnlessLeader(call) ?? (await call.node.system.uploads.begin(source, from, is_later_round));
-      const current = versionOf(call.node);
+      const current = wantedVersion(call.node);
       if (!current.ok) return current;
       if (begun.ok)
         return { ok: true, value: { ...begun.value, packing: { grove_id: current.value.grove_id } } };
@@ -102,7 +102,7 @@ export const filesMethods = {
 };
 
 function refuseUnlessLeader(call: DeployCaller): Refused | null {
-  const current = versionOf(call.node);
+  const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const { leader_fp } = current.value;
   if (leader_fp === call.node.ownFingerprint) return null;

@@ -5,7 +5,7 @@
  */
 
 import { type Refused, refuse } from '../../../operator/errors.ts';
-import { versionOf } from '../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../operator/grove-view.ts';
 import { passTime } from '../../../operator/turns.ts';
 import { definitionIn, plainValue } from '../../../protocol/index.ts';
 import type { Change } from '../../../protocol/types.ts';
@@ -40,7 +40,7 @@ export function newSources(node: DeployNode, change: Change): readonly NewSource
     kind === 'app' && sourcesInText(value).length > 0 ? [plainValue(kind, value)] : [],
   );
   if (values.length === 0) return [];
-  const current = versionOf(node);
+  const current = wantedVersion(node);
   if (!current.ok || current.value.leader_fp !== node.ownFingerprint) return [];
   const named = new Set(namedSources(current.value).map(({ sha256 }) => sha256));
   return [...new Set(values)].flatMap((value) => {

@@ -1,7 +1,7 @@
 /** The methods of releases: the history, and the ways back. */
 
 import * as z from 'zod';
-import { versionOf } from '../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../operator/grove-view.ts';
 import { historyEntriesMax } from '../../../operator/limits.ts';
 import { result } from '../../../operator/method.ts';
 import { countSchema, paramNameSchema, seqSchema } from '../../../operator/schemas.ts';
@@ -37,7 +37,7 @@ export const releasesMethods = {
     params: () => z.strictObject({ app: paramNameSchema }),
     result: result<{ readonly app: string; readonly releases: readonly Release[] }>(),
     run: async ({ node }, { app }) => {
-      const current = versionOf(node);
+      const current = wantedVersion(node);
       return current.ok ? { ok: true, value: { app, releases: await releasesOf(node, app) } } : current;
     },
   }),

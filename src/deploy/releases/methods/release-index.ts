@@ -5,7 +5,7 @@
  * The page asks every few seconds, so such a version is read once, and the names are put together once for each version in force.
  */
 import { allHeads } from '../../../../actors/index.ts';
-import { keyOf, StoreCache } from '../../../operator/history-cache.ts';
+import { cacheKeyOf, StoreCache } from '../../../operator/history-cache.ts';
 import { turnsOn } from '../../../operator/turns.ts';
 import type { VersionHead } from '../../../ports/index.ts';
 import {
@@ -85,7 +85,7 @@ export async function releaseIndex({ store, system, clock }: DeployView): Promis
     if (!hasGap && appChangesAt(store, seq)?.apps.length === named.length) {
       for (const { app, name } of named) add(paramOfApp(app), name, { seq });
     } else {
-      const summary = summaries.get(store, keyOf([head])) ?? summarize(store, head, read);
+      const summary = summaries.get(store, cacheKeyOf([head])) ?? summarize(store, head, read);
       if (summary === null) continue;
       const { created_at, message, definitions } = summary;
       // After a gap, a missing version may have published the definition first.
@@ -121,6 +121,6 @@ function summarize(
     message: store.messageOf(stored.version.hash),
     definitions: [...new Set(definitions)],
   };
-  summaries.set(store, keyOf([head]), summary);
+  summaries.set(store, cacheKeyOf([head]), summary);
   return summary;
 }

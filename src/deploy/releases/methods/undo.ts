@@ -8,7 +8,7 @@
 
 import { namingTheLeader } from '../../../operator/change.ts';
 import { type Refused, refuse } from '../../../operator/errors.ts';
-import { versionOf } from '../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../operator/grove-view.ts';
 import type { ParsedBy } from '../../../operator/method.ts';
 import { historyOf } from '../../../operator/read-history.ts';
 import type { HistoryEntry } from '../../../operator/results.ts';
@@ -34,12 +34,12 @@ import type { DeployCaller, DeployNode, DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { editGroups } from '../../rollouts/methods/publish/groups.ts';
 import type { undoParams } from '../../rollouts/methods/publish/params.ts';
-import { publishChange, withNotes } from '../../rollouts/methods/publish/publish.ts';
+import { guardAndSubmit, withNotes } from '../../rollouts/methods/publish/publish.ts';
 import { renameGroup } from '../../rollouts/methods/publish/rename-group.ts';
 import type { Published, Undone } from '../../rollouts/methods/publish/results.ts';
 import { effectReader } from '../../rollouts/methods/version-effects.ts';
 import { likelyCause, renameBetween } from '../../rules.ts';
-import { publishWayBack } from './followed-values.ts';
+import { publishRollback } from './followed-values.ts';
 import { differencesOf, editValues, isSecret, versionsOf } from './revert.ts';
 import { refuseSplitPair } from './revert-warnings.ts';
 import { refuseFailedReleases } from './rollback.ts';
@@ -62,7 +62,7 @@ export async function undoVersion(
   request: UndoRequest,
 ): Promise<Result<Undone, Refusal>> {
   const { node } = call;
-  const current = versionOf(node);
+  const current = wantedVersion(node);
   if (!current.ok) return current;
   const { leader_fp } = current.value;
   if (leader_fp !== node.ownFingerprint) return namingTheLeader(call, refusalOf('not-leader', leader_fp));
@@ -128,7 +128,7 @@ const ownSteps: readonly string[] = ['trial-asked', 'trial-widened', 'trial-abor
 
 async function undo(call: DeployCaller, current: Payload, seq: number, options: UndoRequest): Outcome {
   const { node } = call;
-  const after = versionOf(node, seq);
+  const after = wantedVersion(node, seq);
   if (!after.ok) return after;
   const [entry, previous] = await entriesOf(node, recentMax, seq + 1);
   if (entry === undefined || previous === undefined)
@@ -136,7 +136,7 @@ async function undo(call: DeployCaller, current: Payload, seq: number, options: 
       'not_found',
       `version ${seq} is the first that this node has, so there is nothing to go back to: publish the values that you want with \`set\` or \`apply\``,
     );
-  const before = versionOf(node, previous.seq);
+  const before = wantedVersion(node, previous.seq);
   if (!before.ok) return before;
   const isAfterGap = !isNextVersion(before.value, after.value);
   const trial = trialOf(entry, isAfterGap);
@@ -190,7 +190,7 @@ function changesSettings({ changes }: HistoryEntry): boolean {
 /** Every step of a trial stands for the tried change. */
 async function undoTrial(call: DeployCaller, current: Payload, id: number, options: UndoRequest): Outcome {
   if (current.trial?.id === id || current.displaced?.id === id)
-    return publishChange(call, { kind: 'trial', id, step: 'abort' }, options);
+    return guardAndSubmit(call, { kind: 'trial', id, step: 'abort' }, options);
   const promotion = (await entriesOf(call.node, historyVersionsMax)).find(
     (entry) =>
       changesSettings(entry) &&
@@ -253,7 +253,7 @@ async function undoSettings(call: DeployCaller, versions: ThreeVersions, options
     refuseSplitPair(node, { earlier: before, current }, values.set, staying),
   ];
   const planned = { edit: { ...edit, derivedFrom: 'history' as const }, secretValues, objections };
-  const published = await publishWayBack(
+  const published = await publishRollback(
     call,
     current,
     planned,

@@ -1,7 +1,7 @@
 /** `grove_release_records` and `grove_release_texts`: the releases to which a rollback can return. */
 
 import type { DamageReport } from '../../../store/damage.ts';
-import type { Connection } from '../../../store/database.ts';
+import type { SqlConnection } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import { type Declared, reads, write } from '../../../store/write-needs.ts';
 import { type ReleaseLog, recordedEntries } from '../../rules.ts';
@@ -16,7 +16,7 @@ export interface ReleasesTable extends Declared<ReleaseStore> {
 /** The logs of apps that are set nowhere any more. The oldest go first. */
 const endedAppsMax = 64;
 
-export function releasesTable(connection: Connection, damage: DamageReport): ReleasesTable {
+export function releasesTable(connection: SqlConnection, damage: DamageReport): ReleasesTable {
   const select = connection.prepare<{ readonly json: string }>(
     'SELECT json FROM grove_release_records WHERE app = ?',
   );

@@ -2,7 +2,7 @@
 
 import { type ChangeOptions, change, namingTheLeader, numbered } from '../../../operator/change.ts';
 import { type Refused, refuse } from '../../../operator/errors.ts';
-import { versionOf } from '../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../operator/grove-view.ts';
 import { Names } from '../../../operator/settings/names.ts';
 import type { NamedMember } from '../../../operator/settings/types.ts';
 import {
@@ -32,7 +32,7 @@ export async function retryApps(
   call: DeployCaller,
   { app, on, ...options }: RetryRequest,
 ): Promise<Result<Retried, Refusal>> {
-  const current = versionOf(call.node);
+  const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const level = new Names(current.value).level(on);
   if (!level.ok) return level;
@@ -50,7 +50,7 @@ export async function restartApp(
   call: DeployCaller,
   { app, on, ...options }: AppRequest,
 ): Promise<Result<Restarted, Refusal>> {
-  const current = versionOf(call.node);
+  const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const level = new Names(current.value).level(on);
   if (!level.ok) return level;
@@ -81,7 +81,7 @@ export async function resumeApp(
   call: DeployCaller,
   { app, on, ...options }: AppRequest,
 ): Promise<Result<Resumed, Refusal>> {
-  const current = versionOf(call.node);
+  const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const level = new Names(current.value).level(on);
   if (!level.ok) return level;

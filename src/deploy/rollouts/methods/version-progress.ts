@@ -1,6 +1,6 @@
 /** How the change of one version stands on the members, for a command that waits. */
 
-import { currentPayload, versionOf } from '../../../operator/grove-view.ts';
+import { currentPayload, wantedVersion } from '../../../operator/grove-view.ts';
 import type { ParsedBy } from '../../../operator/method.ts';
 import { entriesDown } from '../../../operator/read-history.ts';
 import { Names } from '../../../operator/settings/names.ts';
@@ -112,7 +112,7 @@ export async function readProgress(
   { seq, values }: ParsedBy<typeof progressParams>,
 ): Promise<Result<ChangeProgress, Refusal>> {
   if (values === undefined) return progressOf(node, seq);
-  const version = versionOf(node, seq);
+  const version = wantedVersion(node, seq);
   if (!version.ok) return version;
   const names = new Names(version.value);
   const places: Place[] = [];

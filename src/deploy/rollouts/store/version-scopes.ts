@@ -1,7 +1,7 @@
 /** `grove_version_scopes`: what each of the last versions that this node published has touched. A missing row only costs time. */
 
 import type { DamageReport } from '../../../store/damage.ts';
-import type { Connection } from '../../../store/database.ts';
+import type { SqlConnection } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import type { DeployCommit } from '../../ports/deploy-commit.ts';
 import type { DeployTables, StoredScope } from '../../ports/deploy-store.ts';
@@ -19,7 +19,7 @@ const scopeBytesMax = 16_384;
 const keptMax = 4 * suspectsMax;
 
 // g[impl store.scopes]
-export function scopesTable(connection: Connection, damage: DamageReport): ScopesTable {
+export function scopesTable(connection: SqlConnection, damage: DamageReport): ScopesTable {
   const select = connection.prepare<{ readonly scope_json: string }>(
     'SELECT scope_json FROM grove_version_scopes WHERE seq = ? AND signature = ?',
   );

@@ -2,7 +2,7 @@
 
 import { namingTheLeader } from '../../../operator/change.ts';
 import { type Refused, refuse } from '../../../operator/errors.ts';
-import { versionOf } from '../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../operator/grove-view.ts';
 import { fewOf, guarded, underDisplaced, underTrial } from '../../../protocol/index.ts';
 import type {
   Payload,
@@ -15,7 +15,7 @@ import type {
 } from '../../../protocol/types.ts';
 import type { DeployCaller } from '../../method.ts';
 import type { WidenRequest } from '../../rollouts/methods/publish/params.ts';
-import { publishChange } from '../../rollouts/methods/publish/publish.ts';
+import { guardAndSubmit } from '../../rollouts/methods/publish/publish.ts';
 import type { Published } from '../../rollouts/methods/publish/results.ts';
 import { waveOf } from './plan-trial.ts';
 import type { TrialStatus } from './results.ts';
@@ -50,7 +50,7 @@ export async function takeStep(
   const { id: wanted = id, bake_secs: bakeSeconds, wave, ...options } = request;
   const displaced = displacedTrial(call.node)?.trial;
   if (step === 'abort' && wanted === displaced?.id) {
-    const aborted = await publishChange(call, { kind: 'trial', id: displaced.id, step }, options);
+    const aborted = await guardAndSubmit(call, { kind: 'trial', id: displaced.id, step }, options);
     return aborted.ok ? { ok: true, value: { ...aborted.value, trial: displaced.id } } : aborted;
   }
   if (wanted !== id)
@@ -65,7 +65,7 @@ export async function takeStep(
     step === 'widen'
       ? widening === null
       : step === 'resume' && state !== 'paused' && bakeSeconds === undefined;
-  const current = versionOf(call.node);
+  const current = wantedVersion(call.node);
   if (!current.ok) return current;
   if (isTaken) return { ok: true, value: { seq: current.value.seq, changes: [], trial: id } };
   const change: TrialChange = {
@@ -78,7 +78,7 @@ export async function takeStep(
   // If the same planned wave began while this step waited, the step would strike the next one off the plan.
   const isPlanned = (widening?.plannedCount ?? 0) > 0;
   const expect_seq = options.expect_seq ?? (isPlanned ? current.value.seq : undefined);
-  const published = await publishChange(call, change, { ...options, expect_seq }, { objections });
+  const published = await guardAndSubmit(call, change, { ...options, expect_seq }, { objections });
   if (!published.ok) return published;
   const ended = step === 'abort' ? await readTrial(call, { id }) : null;
   const note = ended?.ok === true && ended.value.trial?.id === id ? ended.value.trial.note : undefined;
@@ -113,7 +113,7 @@ function wideningOf(
     const message = `trial ${id} has no planned wave left: name members, a group, a number or a share such as 50%`;
     return refuse('requirements_invalid', message, { trial: id, field: 'wave' });
   }
-  const current = versionOf(node);
+  const current = wantedVersion(node);
   const wave = current.ok ? waveOf(current.value, request) : current;
   return wave.ok ? { ok: true, value: chooseNextWave(node, wave.value) } : wave;
 }

@@ -1,6 +1,6 @@
 /** Guards the hours of maintenance windows that a change sets, and says how they were read. Hours that stay as they are stop no job. */
 
-import { versionOf } from '../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../operator/grove-view.ts';
 import {
   allValues,
   appValues,
@@ -79,7 +79,7 @@ function editOf(change: Change): SettingsEdit {
 
 /** The params that a local or a signed app has as its window. */
 export function windowParams(node: DeployNode, change: Change): ReadonlySet<string> {
-  const current = versionOf(node);
+  const current = wantedVersion(node);
   if (change.kind !== 'settings' || !current.ok) return new Set();
   return new Set([
     ...reportedWindows(node),

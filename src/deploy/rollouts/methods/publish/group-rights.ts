@@ -7,7 +7,7 @@
  */
 
 import type { Refused } from '../../../../operator/errors.ts';
-import { versionOf } from '../../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../../operator/grove-view.ts';
 import { historyOf } from '../../../../operator/read-history.ts';
 import type { HistoryEntry } from '../../../../operator/results.ts';
 import { refuseBelow } from '../../../../operator/roles.ts';
@@ -88,7 +88,7 @@ async function findStoredSecret(
 /** The oldest stored version lists no changes, so all its secrets count as new. */
 function secretsNewIn(node: DeployCaller['node'], entry: HistoryEntry): Result<readonly Place[], Refusal> {
   if (entry.is_first_stored) {
-    const version = versionOf(node, entry.hash ?? entry.seq);
+    const version = wantedVersion(node, entry.hash ?? entry.seq);
     return version.ok ? { ok: true, value: (version.value.values ?? []).filter(isSealed) } : version;
   }
   const value = entry.changes.flatMap((one) =>

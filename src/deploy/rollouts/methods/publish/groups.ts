@@ -1,7 +1,7 @@
 /** Changes who is in a group. */
 
 import { refuse } from '../../../../operator/errors.ts';
-import { versionOf } from '../../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../../operator/grove-view.ts';
 import type { ParsedBy } from '../../../../operator/method.ts';
 import { Names } from '../../../../operator/settings/names.ts';
 import { namedMember } from '../../../../operator/settings/views.ts';
@@ -19,7 +19,7 @@ export async function addToGroup(
   call: DeployCaller,
   request: GroupRequest,
 ): Promise<Result<Published, Refusal>> {
-  const current = versionOf(call.node);
+  const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const names = new Names(current.value);
   const members = names.members(request.members ?? []);
@@ -49,7 +49,7 @@ export async function removeFromGroup(
   call: DeployCaller,
   request: GroupRequest,
 ): Promise<Result<Published, Refusal>> {
-  const current = versionOf(call.node);
+  const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const names = new Names(current.value);
   const group = names.group(request.group);
@@ -74,7 +74,7 @@ export async function moveBetweenGroups(
   call: DeployCaller,
   request: ParsedBy<typeof moveParams>,
 ): Promise<Result<Published, Refusal>> {
-  const current = versionOf(call.node);
+  const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const names = new Names(current.value);
   const [from, to, moving] = [

@@ -1,7 +1,7 @@
 /** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
 
 import { refuse } from '../../../../operator/errors.ts';
-import { versionOf } from '../../../../operator/grove-view.ts';
+import { wantedVersion } from '../../../../operator/grove-view.ts';
 import type { ParsedBy } from '../../../../operator/method.ts';
 import { Names } from '../../../../operator/settings/names.ts';
 import { describePlace, guarded, isSealed, placeOf } from '../../../../protocol/index.ts';
@@ -17,7 +17,7 @@ export async function renameGroup(
   call: DeployCaller,
   request: ParsedBy<typeof renameGroupParams>,
 ): Promise<Result<Published, Refusal>> {
-  const version = versionOf(call.node);
+  const version = wantedVersion(call.node);
   if (!version.ok) return version;
   const current = version.value;
   const names = new Names(current);
