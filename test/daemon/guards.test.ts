@@ -80,6 +80,27 @@ it("a trial just after the leader's restart waits for the member that it would l
   expect(await trial).toMatchObject({ exitCode: 0 });
 });
 
+it('the list of a local app may become empty, if its pattern allows that', async () => {
+  const [leader, shop] = (await groveOf('shop')) as [OperatedNode, OperatedNode];
+  const list = { kind: 'multiline', required: true };
+  const params = [
+    { ...list, name: 'users', pattern: '(.+\\n?)*' },
+    { ...list, name: 'hosts', pattern: '(.+\\n?)+' },
+  ];
+  for (const { name } of params) await leader.run('set', name, 'one', '--kind', 'multiline', '--wait');
+  const stdin = JSON.stringify({ app: 'till', params, follow: { users: 'users', hosts: 'hosts' } });
+  for (const { dataDir } of [leader, shop])
+    expect(await ctl(['--data-dir', dataDir, 'apps', 'apply', '-'], { stdin })).toMatchObject({
+      exitCode: 0,
+    });
+  const refusal = async (...words: string[]) => JSON.stringify(await leader.attempt(...words));
+  await expect
+    .poll(() => refusal('set', 'hosts', '', '--dry-run'), { timeout: 30_000 })
+    .toMatch(/office, shop.*--accept required-value/);
+  expect(await leader.attempt('set', 'users', '')).toMatchObject({ exitCode: 0, stderr: '' });
+  expect(await refusal('unset', 'users')).toMatch(/office, shop.*--accept required-value/);
+});
+
 it('joined guards have a line each, keep the places of their commands, and unite their lists', () => {
   const objections = [
     guarded('never-linked', { label: 'old' }, { outdated: ['a'] }),

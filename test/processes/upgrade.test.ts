@@ -64,6 +64,13 @@ describe('a grove of the released version', () => {
     await leader.ask('apps', 'create', 'till', '--param', 'port', accept);
   });
 
+  it('gets no password inside a value from `set`, although its leader would publish that', async () => {
+    const leader = await place.start('office', { program: unpackReleased(place.directory('released')) });
+    await leader.ask('init');
+    const { stderr } = await leader.ctl('set', 'orders', 'shop:correct-horse@tcp(db:3306)/shop');
+    expect(stderr).toContain('--accept plain-secret');
+  });
+
   it.each(variations(leaderFirst, leaderLast))(
     'keeps its links and values when it is upgraded node by node, the %s',
     async (_title, order) => {

@@ -1,7 +1,8 @@
 /** Passwords that nobody marked, and text that only stands in for one, against a real leader. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { connect } from '../../src/cli/library/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, openedBy, payloadOf } from '../daemon/secret-nodes.ts';
 import { requestOf } from './support.ts';
@@ -137,6 +138,12 @@ it('only a request with all habits of `set` of 0.14.0 gives a new secret to all 
   await expect(request('/grove/params/set', withId)).rejects.toThrow('new-reader');
   await request('/grove/values', { name: 'pin' });
   await expect(request('/grove/params/set', secret)).rejects.toThrow('new-reader');
+  const client = await connect({ dataDir: leader.dataDir });
+  onTestFinished(() => client.close());
+  await client.request('/grove/values', { name: 'pin' });
+  expect(await client.request('/grove/params/set', { ...withId, kind: 'password' })).toMatchObject({
+    reason: { details: { guards: [{ code: 'new-reader' }] } },
+  });
   await request('/grove/values', { name: 'pin' });
   expect(await request('/grove/params/set', withId)).toMatchObject({ for_all: true });
 });

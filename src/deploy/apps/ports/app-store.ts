@@ -286,8 +286,8 @@ export interface AppStore {
   followedParams(): readonly string[];
   /** Those of `followedParams` that an app with a `confirm` command follows. */
   checkedParams(): readonly string[];
-  /** Those of `followedParams` that a required app param follows. */
-  requiredParams(): readonly string[];
+  /** Those of `followedParams` that a required app param follows, each with whether it may be an empty list. */
+  requiredParams(): ReadonlyMap<string, boolean>;
 
   /** Ascending by app and param. */
   mappings(): readonly MappingRow[];

@@ -28,6 +28,13 @@ export function isJudgedByPattern({ kind, pattern }: Pick<AppParam, 'kind' | 'pa
   return kind === 'multiline' && pattern !== undefined;
 }
 
+export function allowsEmptyList(param: AppParam): boolean {
+  return isJudgedByPattern(param) && appValueProblem(param, '') === null;
+}
+
+/** What a report lists among the followed names, for a required param that may be an empty list. No param has such a name. */
+export const emptyListMark = (name: string) => `${name}[]`;
+
 /** Tells whether a file still has the content that an app gave it. */
 export function contentDigest(bytes: Uint8Array): string {
   return sha256Hex(bytes);

@@ -13,7 +13,7 @@ import type {
   PendingMapping,
   PendingNotice,
 } from '../ports/app-store.ts';
-import { mappingsMax } from '../rules/index.ts';
+import { allowsEmptyList, mappingsMax } from '../rules/index.ts';
 
 export type MappingsTable = ReturnType<typeof mappingsTable>;
 
@@ -144,12 +144,11 @@ function readFollows(connection: Writer) {
      WHERE app_name IN (SELECT name FROM apps WHERE coalesce(definition_json ->> '$.confirm.command', definition_json ->> '$.confirm.http') IS NOT NULL)
      ORDER BY grove_param_name`,
   );
-  const required = connection.prepare<{ readonly name: string }>(
-    `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings
-     WHERE (app_name, app_param_name) IN (
-       SELECT apps.name, param.value ->> 'name' FROM apps, json_each(apps.definition_json, '$.params') AS param
-       WHERE param.value ->> 'required')
-     ORDER BY grove_param_name`,
+  const required = connection.prepare<{ readonly name: string; readonly param: string }>(
+    `SELECT grove_param_name AS name, param.value AS param
+     FROM apps CROSS JOIN json_each(apps.definition_json, '$.params') AS param
+     CROSS JOIN grove_param_mappings ON app_name = apps.name AND app_param_name = param.value ->> 'name'
+     WHERE param.value ->> 'required' ORDER BY grove_param_name`,
   );
   const followed = connection.prepare<{ readonly name: string }>(
     `SELECT DISTINCT grove_param_name AS name FROM grove_param_mappings WHERE app_name IN (SELECT name FROM apps)
@@ -158,7 +157,12 @@ function readFollows(connection: Writer) {
   return {
     missingFollows: () => missing.all(),
     checkedParams: () => checked.all().map(({ name }) => name),
-    requiredParams: () => required.all().map(({ name }) => name),
+    requiredParams() {
+      const found = new Map<string, boolean>();
+      for (const { name, param } of required.all())
+        found.set(name, found.get(name) !== false && allowsEmptyList(JSON.parse(param)));
+      return found;
+    },
     followedParams: () => followed.all().map(({ name }) => name),
   };
 }
