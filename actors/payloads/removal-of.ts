@@ -1,8 +1,9 @@
 /** Finds the payload that removed a former member. No other payload may be sent to that member. */
-import { judgeDescent, payloadView } from '../../src/protocol/index.ts';
+import { isNextVersion, judgeDescent, payloadView } from '../../src/protocol/index.ts';
 import type { Payload, VersionId } from '../../src/protocol/types.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';
+import { previousSeqs } from './stored-history.ts';
 
 // g[impl removal.sent-nothing-else]
 /**
@@ -18,12 +19,12 @@ export function removalOf(
   if (seq === undefined) return null;
   return whenStoreFails<VersionId | null>(
     () => {
-      const [before, removal] = [store.payloadAt(seq - 1), store.payloadAt(seq)];
+      const [before, removal] = [store.payloadAt(previousSeqs(store)(seq)), store.payloadAt(seq)];
       if (before === null || removal === null) return null;
       const [was, is] = [payloadView(before.signed.payload), payloadView(removal.signed.payload)];
       const lists = ({ members }: Payload) => members.some(({ fp }) => fp === fingerprint);
       // A restored leader may have signed `seq - 1` twice, so check that the removal builds on the stored payload.
-      const isNext = judgeDescent(was, before.version.hash, is) !== 'left-out';
+      const isNext = isNextVersion(was, is) && judgeDescent(was, before.version.hash, is) !== 'left-out';
       return isNext && lists(was) && !lists(is) ? removal.version : null;
     },
     (detail) => {

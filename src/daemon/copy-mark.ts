@@ -64,9 +64,8 @@ function noteCopy(dataDir: string, store: DeployNodeStore): void {
         ? isLeader && statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(inForce.payload) + 1_000
         : copyMark !== birthOf(path);
     if (isCopy && isLeader) store.keepNotes(copiedSeqNote.of(seq));
-    if (isRevived(store, seq)) {
-      if (store.note(copyNote) !== null) store.keepNotes(copyNote.of(null));
-    } else if (isCopy && members.length > 1) {
+    if (isRevived(store, seq)) store.keepNotes(copyNote.of(null));
+    else if (isCopy && members.length > 1) {
       store.keepNotes(copyNote.of({ ...store.note(copyNote), seq }));
       markAppsCopied(store, formatTimestamp(systemClock.now()), seq);
     }

@@ -10,6 +10,7 @@ import {
   groveOf,
   type OperatedNode,
   operatedNode,
+  payloadOf,
   restarted,
 } from './secret-nodes.ts';
 
@@ -35,7 +36,7 @@ it.each([
   const env = { HOME: temporaryDirectory(), XDG_STATE_HOME: temporaryDirectory() };
   const [key = ''] = /[0-9a-f]{64}/.exec((await ctl(['fingerprint', '--own'], { env })).stdout) ?? [];
   await first.run('keys', 'authorise', key, 'ben', '--role', 'publish');
-  const { token } = await first.json('token', 'create');
+  const { token } = await first.json('token', 'create', '--uses', '2');
   await expectToFollow(first, site);
   const copyBack = await copied(first);
   if (!isMove) {
@@ -49,15 +50,17 @@ it.each([
 
   const office = await restarted(await restarted(first));
   const remote = ['--host', office.listening[0] ?? '', '--fingerprint', office.fingerprint];
-  const set = async () => (await ctl([...remote, 'set', 'door', 'open'], { env })).exitCode === 0;
-  // This change waits until the leader has heard its member.
-  const early = set();
+  const set = async (name = 'door', ...options: string[]) =>
+    (await ctl([...remote, 'set', name, 'open', ...options], { env })).exitCode === 0;
+  const enrol = async () => (await (await operatedNode()).attempt('join', token)).exitCode === 0;
+  // These changes wait until the leader has heard its member.
+  const guessed = isMove ? [] : ['--expect-seq', String(payloadOf(office).seq + 1)];
+  const early = Promise.all([set(), set('gate', ...guessed), enrol()]);
   await expect
     .poll(() => office.system.supervisor.system.get('publisher').getSnapshot().context.queue, patiently)
-    .toHaveLength(1);
+    .toHaveLength(3);
   await restarted(site);
-  expect([await early, await set()]).toEqual([isMove, isMove]);
-  expect((await (await operatedNode()).attempt('join', token)).exitCode === 0).toBe(isMove);
+  expect([...(await early), await set(), await enrol()]).toEqual(Array(5).fill(isMove));
   await office.run('keys', 'confirm');
   expect(await set()).toBe(true);
 });

@@ -60,9 +60,9 @@ it.each([
 
     await site.ask('apps', 'hold', 'shop');
     await leader.stop();
-    await hub.ask('take-over');
+    const { seq } = (await hub.ask('take-over')) as { readonly seq: number };
     await soon(() => hub.ask('members', 'site')).toMatchObject({
-      seq: version.payload.seq + 1,
+      seq,
       apps: [{ state: 'held' }],
     });
     const history = JSON.stringify(await site.ask('history'));

@@ -72,3 +72,19 @@ it('lost versions keep their numbers, authors and messages to themselves', async
   });
   expect(history.find((entry) => entry.seq === seq + 1_000)).toMatchObject({ actor: null });
 });
+
+// g[verify terms.numbers]
+it('the advice of a revert reaches across the numbers that a takeover has left out', async () => {
+  const [office, spare] = (await groveOf('spare')) as [OperatedNode, OperatedNode];
+  await office.run('standby', 'add', 'spare');
+  await office.run('set', 'day', 'Monday');
+  const { seq: tried } = await office.json('set', 'day', 'Tuesday', '--try-on', 'spare');
+  await expectToFollow(office, spare);
+  await office.close();
+  const { seq } = await spare.json('take-over', '--accept=leader-heard');
+  expect(await spare.run('revert', String(seq), '--dry-run')).toContain(`\`revert ${tried}\``);
+  const promotion = await spare.json('trial', 'promote', '--accept=not-passed');
+  expect(await spare.json('revert', String(tried), '--dry-run')).toMatchObject({
+    promoted_seq: promotion.seq,
+  });
+});

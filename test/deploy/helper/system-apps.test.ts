@@ -1,6 +1,6 @@
 /** System apps from the command line, with a node and its helper in this process. */
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createAppPorts } from '../../../src/daemon/app-ports.ts';
 import { silentNodeLog } from '../../../src/daemon/log.ts';
@@ -94,6 +94,22 @@ describe.skipIf(!isRoot)('root', () => {
 
     expect(await local('apps', 'remove', 'web')).toMatchObject(done);
     expect(readdirSync(place.apps)).toEqual([]);
+  });
+
+  // i[verify app.open-secret]
+  it('is told when the directory no longer hides a secret of a system app', async () => {
+    const node = await start();
+    const codes = () => node.control.status().problems.map(({ code }) => code);
+    await local('init');
+    chmodSync(place.work, 0o700);
+    await local('apps', 'apply', writeSource('{{#key}}{{key}}{{/key}}'));
+    await expect.poll(written).toBe('');
+    chmodSync(target(), 0o644);
+    expect(await local('apps', 'param', 'set', 'web', 'key', 'first-word')).toMatchObject(done);
+    await expect.poll(written).toBe('first-word');
+    expect(codes()).not.toContain('secret-readable');
+    for (const directory of [place.work, dirname(place.work)]) chmodSync(directory, 0o755);
+    await expect.poll(codes, { timeout: 30_000 }).toContain('secret-readable');
   });
 
   // i[verify ctl.system-app]

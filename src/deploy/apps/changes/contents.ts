@@ -31,9 +31,8 @@ export function modeInSeal(seal: string | undefined): number | undefined {
 /** Null for a seal that records no file. */
 export function rightsInSeal(seal = ''): Required<FileRights> | null {
   const [mode, uid, gid] = seal.split(' ').slice(4).map(Number);
-  return mode === undefined || uid === undefined || gid === undefined
-    ? null
-    : { mode: mode & 0o7777, uid, gid };
+  if (mode === undefined || uid === undefined || gid === undefined) return null;
+  return { mode: mode & 0o7777, uid, gid };
 }
 
 /** Whether two seals have the same inode, size and time of the last write. */

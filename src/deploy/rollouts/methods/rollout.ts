@@ -3,7 +3,7 @@
  * and the metrics. It adds words and dates, and judges nobody.
  */
 
-import { whenStoreFails } from '../../../../actors/index.ts';
+import { previousSeqs, whenStoreFails } from '../../../../actors/index.ts';
 import { lastRemovedNote } from '../../../../actors/payloads/commit.ts';
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import { labelAt, receivedMsOf } from '../../../operator/history-cache.ts';
@@ -511,10 +511,8 @@ function recentRemovals({ parts: { store }, nowMs, offsetMs }: Scene, among?: Re
     .slice(0, revokedShownMax)
     .filter(({ fingerprint }) => among?.has(fingerprint) ?? true)
     .map((former) => ({ ...former, removedMs: receivedMsOf(store, former.removedAtSeq) ?? 0 }))
-    .filter(
-      ({ removedAtSeq, removedMs }) =>
-        nowMs + offsetMs - removedMs < revokedShownMs && receivedMsOf(store, removedAtSeq - 1) !== null,
-    );
+    .filter(({ removedMs }) => nowMs + offsetMs - removedMs < revokedShownMs)
+    .filter(({ removedAtSeq }) => receivedMsOf(store, previousSeqs(store)(removedAtSeq)) !== null);
 }
 
 /** A stored removal may lack the label, which is then read from the last payload that listed the member. */
@@ -525,7 +523,7 @@ function revokedMembers(scene: Scene, removals = recentRemovals(scene)): MemberS
   for (const { fingerprint, removedAtSeq, removedMs } of removals) {
     const label =
       noted?.findLast(({ fp }) => fp === fingerprint)?.label ??
-      labelAt(parts.store, removedAtSeq - 1, fingerprint);
+      labelAt(parts.store, previousSeqs(parts.store)(removedAtSeq), fingerprint);
     if (label === null) continue;
     const isReplaced = scene.payload?.members.some((one) => one.label === label && one.fp !== fingerprint);
     const sinceText = moment(removedMs - offsetMs);

@@ -77,7 +77,9 @@ function mayHaveRun({ ports: { store }, windows }: WindowNeeds, row: AppRow, tri
   // If the newer values failed or belonged to a trial, the last good state still has the backup's values.
   const isStillBehind =
     (row.lastError !== null && row.generation > row.appliedGeneration) || replacesTried(row, trigger);
-  const restoredSeq = store.note(restoreNote)?.seq ?? 0;
+  const { seq: restoredSeq = 0, copiedApps } = store.note(restoreNote) ?? {};
+  // A copy whose files match has only moved.
+  if (copiedApps !== undefined && row.restored === undefined) return false;
   return store.apps
     .pendingOf(app)
     .filter(({ appParam }) => trigger.plan.values.some(({ name }) => name === appParam))

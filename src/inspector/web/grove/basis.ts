@@ -35,7 +35,7 @@ export function placesIn(changes: readonly HistoryChange[]): readonly Place[] {
  * Names the newest change of each place; if no place changed, the changes of the same params on other levels. Null if nobody has touched these params.
  * A version that the history lacks may have changed them.
  */
-export function changesOf(places: readonly Place[], { versions, missing }: Since): string | null {
+export function changesOf(places: readonly Place[], { versions, isIncomplete }: Since): string | null {
   const keyOf = (place: Place) => `${place.name} ${levelKey(place)}`;
   const [names, keys] = [new Set(places.map(({ name }) => name)), new Set(places.map(keyOf))];
   // A trial has the number of its first version. Once it has ended, its values are gone or have a version of their own.
@@ -50,7 +50,7 @@ export function changesOf(places: readonly Place[], { versions, missing }: Since
   const parts = [
     ...named.slice(0, namedMax),
     ...(named.length > namedMax ? [`${named.length - namedMax} more values changed`] : []),
-    ...(missing > 0 ? [`the page cannot tell what ${missing} of the versions since changed`] : []),
+    ...(isIncomplete ? ['the page cannot tell what some of the versions since changed'] : []),
   ];
   return parts.length === 0 ? null : parts.join('; ');
 }

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { actorOfApp } from '../../../../src/deploy/apps/machine/apps-machine.ts';
 import { restoreNote } from '../../../../src/deploy/apps/ports/restore-notes.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
-import { markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
+import { markAppsCopied, markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import type { DefinitionVerifier } from '../../../../src/deploy/ports.ts';
 import { neverOpens } from '../../../../src/deploy/rules.ts';
 import { openDeployStore } from '../../../../src/deploy/store/index.ts';
@@ -419,11 +419,13 @@ it('an undone app tries a value once more, in its own window, when another app h
 
 // g[verify window.restored]
 describe('a restore without a record', () => {
-  async function restore(image: Uint8Array): Promise<void> {
+  async function restore(image: Uint8Array, isCopy = false): Promise<void> {
     await site.stop();
     const directory = grove.directory();
     const store = openDeployStore({ directory: ':memory:', image });
-    markAppsRestored(store, formatTimestamp(leader.clock.now()));
+    const at = formatTimestamp(leader.clock.now());
+    if (isCopy) markAppsCopied(store, at, store.inForce()?.payload.seq ?? 0);
+    else markAppsRestored(store, at);
     writeFileSync(join(directory, 'grove.db'), store.image());
     store.close();
     site = grove.node(2, { ...options, directory });
@@ -454,6 +456,21 @@ describe('a restore without a record', () => {
     const before = runs.length;
     await restore(backup);
     expect(runs.slice(before)).toEqual(expected);
+  });
+
+  // g[verify restore.copied]
+  it.each([
+    ['has moved keeps its window', false, []],
+    ['was copied back catches up', true, ['2']],
+  ])('a node that %s', async (_title, isOutdated, expected) => {
+    await install();
+    const copy = site.store.image();
+    if (isOutdated) await set('quiet-hours', 'always');
+    await set('release', '2');
+    await set('quiet-hours', 'Sun');
+    const before = runs.length;
+    await restore(copy, true);
+    expect([runs.slice(before), site.hooks.files.text('/etc/shop')]).toEqual([expected, expected[0] ?? '1']);
   });
 
   it('delays no run days later for a version that the first peer named and never sent', async () => {
