@@ -104,10 +104,7 @@ export function suspendOutdatedCopy(
     const counts = Object.fromEntries(awaited.map(({ fp }) => [fp, -1]));
     const rollCall = rollCallNote.of({ after: 'restore', seq: payload.seq, counts, isHoldingOver: true });
     store.keepNotes({ ...copyNote.of(null), ...(isLeader && rollCall) });
-    log.warn(
-      {},
-      'this data directory is an outdated copy: its tokens have ended, and its keys wait for `keys confirm`',
-    );
+    log.warn({}, 'this is an outdated copy: its tokens have ended, and its keys wait for `keys confirm`');
   };
   const look = (isFork: boolean) =>
     whenStoreFails(
