@@ -54,7 +54,8 @@ function base64Forms(secret: string): readonly string[] {
 /** The password of an address as it is written and as it is meant, and the address's tokens. Empty for a text that is no address with a password. */
 export function passwordsOfAddress(secret: string): readonly string[] {
   if (!/^[a-z][a-z0-9+.:-]{0,40}:\/\/\S+$/i.test(secret)) return [];
-  const [, user = '', password] = /^[^/]+\/\/([^/:]*):(.+)@/.exec(secret) ?? [];
+  // The path of a webhook may have an `@`, and its port is no password.
+  const [, user = '', password] = /^[^/]+\/\/([^/:]*):(?!\d+\/)(.+)@/.exec(secret) ?? [];
   const fields = [...secret.matchAll(/[?&;]([\w-]{0,40}(?:pass|pwd|token|secret|key)\w{0,40})=([^&;]+)/gi)];
   if (password === undefined && !fields.some(([, name = '']) => /pass|pwd/i.test(name))) return [];
   // Some services take a token as the user, and any password.
@@ -110,7 +111,7 @@ export function hideSecrets(text: string, secrets: readonly string[]): string {
 export function hideForms(text: string, forms: readonly string[], cutLength = 0): string {
   if (forms.length === 0) return text;
   const places: [start: number, end: number][] = cutLength > 0 ? [[0, cutLength]] : [];
-  const hasEscapes = /%[\da-f]{2}|\\\//i.test(text);
+  const hasEscapes = /%[\da-f]{2}|\\\/|[\w+/]{60}\r?\n/i.test(text);
   for (const form of [secretMark, ...forms]) {
     for (let at = text.indexOf(form); at !== -1; at = text.indexOf(form, at + form.length))
       places.push([at, at + form.length]);
@@ -144,5 +145,6 @@ function spellingsOf(character: string): string {
     .join('|')
     .replace(/[a-f]/g, (digit) => `[${digit}${digit.toUpperCase()}]`);
   const plain = { '/': '\\\\?/', ' ': '[ +]' }[character] ?? character.replace(/\W/, '\\$&');
-  return `(?:${encoded}|${plain})`;
+  // Base64 may be broken into lines at any place.
+  return `(?:${encoded}|${plain})${/[\w+/]/.test(character) ? '(?:\r?\n)??' : ''}`;
 }

@@ -1,10 +1,12 @@
 /** `connect` against real nodes. */
 import { generateKeyPairSync } from 'node:crypto';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import * as z from 'zod';
 import { connect } from '../../../src/cli/library/index.ts';
 import { readTrial } from '../../../src/deploy/trials/methods/steps.ts';
-import { groveOf, type OperatedNode, payloadOf, restarted } from '../secret-nodes.ts';
+import { codesOf, groveOf, type OperatedNode, payloadOf, restarted } from '../secret-nodes.ts';
 
 const motd = (value: string) => ['/grove/params/set', { name: 'motd', value }] as const;
 
@@ -78,3 +80,14 @@ it('waits for a trial through a restart of the leader, which does not deny that 
   expect(await waiting).toMatchObject({ value: { trial_status: { state: 'promoted' } } });
   expect(config.current).toEqual({ motd: 'hi' });
 }, 120_000);
+
+it('ends a wait at the signal of `AbortSignal.timeout`, which Node 20 collects if nothing holds it', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  await leader.config({ motd: z.string().optional() }, ({ motd }) => motd && new Promise(() => {}));
+  setFlagsFromString('--expose-gc');
+  const answer = await leader.request(...motd('hangs'));
+  const waiting = leader.wait(answer, { signal: AbortSignal.timeout(500) });
+  setImmediate(runInNewContext('gc'));
+  expect(await waiting).toMatchObject({ reason: { code: 'not_followed' } });
+  expect(codesOf(leader)).not.toContain('config-refused');
+}, 60_000);

@@ -55,16 +55,9 @@ interface ProgramLine {
   readonly closed: AbortSignal;
 }
 
-class WaitRefused extends Error implements WaitFailure {
-  readonly code: string;
-  readonly details: WaitFailure['details'];
+class WaitRefused extends Error {}
 
-  constructor({ code, message, details }: WaitFailure) {
-    super(message);
-    this.code = code;
-    this.details = details;
-  }
-}
+const errorOf = (failure: WaitFailure) => Object.assign(new WaitRefused(), failure);
 
 /** `request` and `wait` come as a pair, because a wait must know the request that an answer belongs to. */
 export function withWait<Request extends RequestWith<WaitFailure>>(given: Request, line: ProgramLine) {
@@ -76,7 +69,6 @@ export function withWait<Request extends RequestWith<WaitFailure>>(given: Reques
       requests.set(answer.value as object, askedBy(method, params ?? {}, answer.value as AwaitedAnswer));
     return answer;
   };
-  const errorOf = (failure: WaitFailure) => new WaitRefused(failure);
   const ask = async (method: string, params?: object) => {
     const answer = await send(method, params);
     if (answer.ok) return answer.value;
@@ -98,13 +90,15 @@ export function withWait<Request extends RequestWith<WaitFailure>>(given: Reques
       reconnect: async () => line.reconnect?.(),
       errorOf,
       signal: AbortSignal.any([signal, line.closed]),
+      // Node 20 collects a signal of `AbortSignal.timeout` that only `any` holds.
+      givenSignal: signal,
     };
     const options = { ...asked, timeout: timeoutMs && timeoutMs / 1_000, ...(all === true && { all }) };
     return verdictOn(leader, answer, targetIn(answer, asked, options), options).catch((error: unknown) => {
       if (error instanceof OperatorError)
         return { ok: false, reason: { code: error.failure, message: error.message } };
       if (!(error instanceof WaitRefused)) throw error;
-      const { code, message, details } = error;
+      const { code, message, details } = error as WaitRefused & WaitFailure;
       return { ok: false, reason: { code, message, ...(details && { details }) } };
     });
   };
