@@ -22,6 +22,10 @@ export function takesCommandLine<Marked extends Command>(command: Marked): Marke
   return command;
 }
 
+export function hasCommandLine(command: Command): boolean {
+  return takingCommandLines.has(command);
+}
+
 // i[impl ctl.dashed-value]
 /**
  * The same words in an order that commander understands: a value that begins with a dash goes behind `--`. A value such as `--x` could
@@ -56,7 +60,7 @@ export function protectDashedValue(program: Command, argv: readonly string[]): r
 
 /** Or `run --on site df -h` would print the help, and `sort -n` would lose its option. */
 function refuseOptionInCommandLine(command: Command, names: number, word: string): void {
-  if (names > 0 && word.startsWith('-') && takingCommandLines.has(command))
+  if (names > 0 && word.startsWith('-') && hasCommandLine(command))
     throw usageError(`write -- before the program, and the options of ${command.name()} before that`);
 }
 

@@ -66,6 +66,16 @@ it.each(['0.14.0', '0.100.0', '1.0.0'])('a node of %s is operated', async (relea
   expect(await run('ping')).toMatchObject({ exitCode: 0, stdout: 'the node answers\n' });
 });
 
+it('a leader cannot add its advice to the standard output of `run`', async () => {
+  const secret_advice = [{ message: '; drop table visits;', commands: [] }];
+  const { run, asked } = await pretendedNode((method) => ({
+    result: method === '/grove/groups' ? [] : { secret_advice },
+    release: '0.15.0',
+  }));
+  expect(await run(`run --on ${'ab'.repeat(32)} --key none -- pg_dump`)).toMatchObject({ stdout: '' });
+  expect(asked).toContain('/grove/run/route');
+});
+
 // i[verify ctl.foreign-answer]
 it.each([null, 7, {}, [{}]])('the result %j ends a command with bad_answer, in one line', async (result) => {
   const { run } = await pretendedNode(() => ({ result, release: '0.14.0' }));

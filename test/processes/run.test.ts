@@ -96,6 +96,27 @@ it('gives output and exit codes to a pipe, a terminal, a group and a program, an
   await appears('stopped');
 });
 
+it('asks the terminal for a passphrase while the input is a file, and takes no directory for an empty input', async () => {
+  const { at, words, start } = await star();
+  const unread = await start(['sh', '-c', '"$@" < /', 'sh', ...words('site', 'touch ran')]);
+  expect.soft([unread.code, existsSync(at('ran'))]).toEqual([255, false]);
+
+  execFileSync('ssh-keygen', ['-q', '-p', '-a', '1', '-P', '', '-N', 'open sesame', '-f', at('key')]);
+  writeFileSync(at('dump'), 'all rows');
+  const line = `${words('site', 'cat').map(shellWord).join(' ')} < ${at('dump')}`;
+  // On a desktop, `ssh-keygen` prefers a dialogue that few have installed.
+  const env = { ...process.env, DISPLAY: 'none', SSH_ASKPASS: '/bin/false' };
+  const terminal = spawn('script', ['-qec', line, '/dev/null'], { env });
+  onTestFinished(() => void terminal.kill('SIGKILL'));
+  let shown = '';
+  terminal.stdout.on('data', (text) => {
+    shown += text;
+    if (/passphrase.*: $/.test(shown)) terminal.stdin.write('open sesame\n');
+  });
+  const [code] = await once(terminal, 'close');
+  expect([code, shown]).toEqual([0, expect.stringContaining('all rows')]);
+});
+
 // g[verify run.carried] g[verify message.run]
 it('a transfer resumes after the hub was killed and the leader restarted, and the command runs once', async () => {
   const { place, office, hub, at, words, start, appears } = await star();
