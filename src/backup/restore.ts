@@ -33,8 +33,7 @@ import {
   withSafePath,
 } from '../files/index.ts';
 import { secretKeyFileName } from '../keys/secret-box/index.ts';
-import { rejoinRouteNote } from '../ports/index.ts';
-import type { StoredMembership } from '../ports/store.ts';
+import { rejoinRouteNote, type StoredMembership } from '../ports/index.ts';
 import { isError } from '../protocol/index.ts';
 import {
   lockDirectory,

@@ -23,8 +23,7 @@ import type { MemberStatus, RolloutSentence, SharedFailure } from '../deploy/rol
 import type { TrialStatus } from '../deploy/trials/methods/results.ts';
 import type { OperatorRole } from '../operator/roles.ts';
 import type { PeerStatus } from '../operator/served-node.ts';
-import type { RouteView, TreeView } from '../protocol/index.ts';
-import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
+import type { HistoryChange, Json, RequestActor, RouteView, TreeView } from '../protocol/index.ts';
 
 export type { MethodName, RequestOf, ResultOf } from '../daemon/methods/index.ts';
 export type { RolloutSentence, SharedFailure } from '../deploy/rollouts/methods/results.ts';

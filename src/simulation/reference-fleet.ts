@@ -7,8 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../operator/index.ts';
 import type { Signer } from '../ports/index.ts';
-import { paramOfApp, signedAppNamespace } from '../protocol/index.ts';
-import type { Param, SettingsChange } from '../protocol/types.ts';
+import { type Param, paramOfApp, type SettingsChange, signedAppNamespace } from '../protocol/index.ts';
 
 /** A change with the values of its secrets, as a node's `execute` and `request` take them. */
 export interface FleetChange {

@@ -1,8 +1,7 @@
 /** `params` and `get`, and the lookups of values that other commands share. */
 
 import { findNamed } from '../../operator/index.ts';
-import { isSealed, listedValue, valuesOf } from '../../protocol/index.ts';
-import type { Json, Payload } from '../../protocol/types.ts';
+import { isSealed, type Json, listedValue, type Payload, valuesOf } from '../../protocol/index.ts';
 import { plainLabel } from '../../text/index.ts';
 import type { SourceAnswer, ValueAnswer } from '../answer-types.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';

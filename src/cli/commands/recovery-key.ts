@@ -3,8 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { createFileDurably, expandHome, writeReason } from '../../files/index.ts';
-import { fewOf, refusalOf } from '../../protocol/index.ts';
-import type { Recovery } from '../../protocol/types.ts';
+import { fewOf, type Recovery, refusalOf } from '../../protocol/index.ts';
 import { findByName } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { isRefusal, refusedError, usageError } from '../exit.ts';

@@ -16,8 +16,7 @@ import {
 } from '../../deploy/apps/rules/index.ts';
 import type { Installation } from '../../deploy/helper/index.ts';
 import { fileReason, isCode, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
-import { secretMark, sourceAdvice } from '../../protocol/index.ts';
-import type { Json } from '../../protocol/types.ts';
+import { type Json, secretMark, sourceAdvice } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, refusal } from '../exit.ts';
 import { readInput } from '../read-input.ts';

@@ -1,6 +1,5 @@
 /** Records what the nodes cannot know: which payload each one was built on. */
-import { payloadView } from '../../protocol/index.ts';
-import type { Payload, VersionId } from '../../protocol/types.ts';
+import { type Payload, payloadView, type VersionId } from '../../protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 
 export interface Published {

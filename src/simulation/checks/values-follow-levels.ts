@@ -3,8 +3,7 @@
  * every app runs with them.
  */
 
-import { allReturnedReaders, isSealed } from '../../protocol/index.ts';
-import type { Param, Payload, Value } from '../../protocol/types.ts';
+import { allReturnedReaders, isSealed, type Param, type Payload, type Value } from '../../protocol/index.ts';
 import { isWrongValue } from '../plan/app-instructions.ts';
 import { serviceApp } from '../plan/service-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

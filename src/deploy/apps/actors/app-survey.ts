@@ -3,8 +3,7 @@
  * change.
  */
 
-import { hideSecrets } from '../../../protocol/index.ts';
-import type { Refusal, Result } from '../../../protocol/types.ts';
+import { hideSecrets, type Refusal, type Result } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, Comparison } from '../../ports.ts';
 import {

@@ -1,7 +1,6 @@
 /** What the grove's assignment means for a signed app. */
 
-import { paramOfApp } from '../../../protocol/index.ts';
-import type { Refusal } from '../../../protocol/types.ts';
+import { paramOfApp, type Refusal } from '../../../protocol/index.ts';
 import type { AppRow, AppStore, Assignment, OfferAnswer } from '../../ports.ts';
 import { definitionParam } from '../rules/index.ts';
 

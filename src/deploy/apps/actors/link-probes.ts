@@ -15,8 +15,7 @@ import type { LinkTable } from '../../../../actors/links/link-table.ts';
 import { noticesOf } from '../../../../actors/notice-board.ts';
 import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
 import type { AddressRow, Link } from '../../../ports/index.ts';
-import type { ProbeMessage, RelayState } from '../../../protocol/index.ts';
-import type { Result } from '../../../protocol/types.ts';
+import type { ProbeMessage, RelayState, Result } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../rules/index.ts';
 

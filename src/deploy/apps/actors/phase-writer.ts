@@ -8,13 +8,11 @@ import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { handledEvent } from '../../../../actors/inbox.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { sendFrom } from '../../../../machines/index.ts';
-import { assert } from '../../../protocol/index.ts';
-import type { Result } from '../../../protocol/types.ts';
+import { assert, type Result } from '../../../protocol/index.ts';
 import type { AppChange, AppRow, AppStore } from '../../ports.ts';
 import type { AppFinding, AppWork, StepProposed } from '../machine/app-events.ts';
 import { actorOfApp } from '../machine/apps-machine.ts';
-import type { AppEvent, PhaseContext } from '../machine/phase-machine.ts';
-import { phaseAfter } from '../machine/phase-machine.ts';
+import { type AppEvent, type PhaseContext, phaseAfter } from '../machine/phase-machine.ts';
 import {
   afterGoodFilesDrifted,
   afterTemplatesSeen,

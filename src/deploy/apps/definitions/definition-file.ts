@@ -1,11 +1,9 @@
 /** The one reader of a definition's text: YAML or JSON, with the line and the field of every mistake and of every doubt. */
 import * as z from 'zod';
-import { isObject, memberLabelName, nameInFile } from '../../../protocol/index.ts';
-import type { Json } from '../../../protocol/types.ts';
+import { isObject, type Json, memberLabelName, nameInFile } from '../../../protocol/index.ts';
 import { didYouMean, nearestNames, showsValue } from '../../../text/index.ts';
 import { type FileProblem, problemsMax, shownPath, YamlFile, YamlValues } from '../../../text/yaml/index.ts';
-import type { AppDefinition } from '../rules/app-types.ts';
-import { commandsOf, definitionFileBytesMax } from '../rules/index.ts';
+import { type AppDefinition, commandsOf, definitionFileBytesMax } from '../rules/index.ts';
 import { type Doubt, definitionDoubts } from './definition-doubts.ts';
 import { commandField, diagnoseField } from './definition-fields.ts';
 import { appDefinitionSchema, type DefinitionForm, definitionSchemas } from './definition-schema.ts';

@@ -10,8 +10,7 @@ import {
 } from '../../../protocol/index.ts';
 import type { Json, Result } from '../../../protocol/types.ts';
 import { withHint } from '../../../text/index.ts';
-import type { AppValues } from '../rules/app-types.ts';
-import { renderedBytesMax } from '../rules/index.ts';
+import { type AppValues, renderedBytesMax } from '../rules/index.ts';
 import {
   attempt,
   type Part,

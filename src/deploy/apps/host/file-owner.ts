@@ -2,8 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { groupNamed, groupsOfUser, userNamed } from '../../../files/index.ts';
 import type { FileOwner } from '../ports/app-actions.ts';
-import type { AppRender } from '../rules/app-types.ts';
-import { directoriesAbove } from '../rules/index.ts';
+import { type AppRender, directoriesAbove } from '../rules/index.ts';
 import { type Failed, failed } from './action-failure.ts';
 
 // i[impl app.owner]

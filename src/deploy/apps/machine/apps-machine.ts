@@ -9,8 +9,7 @@ import { toSupervisor } from '../../../../machines/actor-of-node.ts';
 import type { ChildHappened, ChildNews, ChildSettled } from '../../../../machines/child-events.ts';
 import { stopChild, withoutLog } from '../../../../machines/failed-child.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
-import { appOfParam, refusalOf } from '../../../protocol/index.ts';
-import type { Refusal } from '../../../protocol/types.ts';
+import { appOfParam, type Refusal, refusalOf } from '../../../protocol/index.ts';
 import { appDelays, retryDelay } from './app-delays.ts';
 import type {
   AppGone,

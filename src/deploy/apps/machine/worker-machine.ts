@@ -9,8 +9,7 @@ import { interpreter } from '../../../../machines/interpreter.ts';
 import { changing } from '../../../../machines/step.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
 import { appDelays } from './app-delays.ts';
-import type { AppRequest, AppSeed, AppToApps, WorkerToApp } from './app-events.ts';
-import { appsName } from './app-events.ts';
+import { type AppRequest, type AppSeed, type AppToApps, appsName, type WorkerToApp } from './app-events.ts';
 import {
   type AppContext,
   type AppMachineEvent,

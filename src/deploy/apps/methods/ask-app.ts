@@ -3,8 +3,7 @@
 import { nanoid } from 'nanoid';
 import { delay, type SettledRequest, storeFailureDetail } from '../../../../actors/index.ts';
 import { recordAudit } from '../../../operator/who-asked.ts';
-import { refuse } from '../../../protocol/index.ts';
-import type { RequestActor } from '../../../protocol/types.ts';
+import { type RequestActor, refuse } from '../../../protocol/index.ts';
 import type { DeployView } from '../../method.ts';
 import type { AppAsk } from '../rules/app-types.ts';
 

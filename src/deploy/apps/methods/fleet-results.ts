@@ -1,8 +1,7 @@
 /** What the members' reports say about their apps. */
 
 import type { ValueSource } from '../../../operator/settings/types.ts';
-import type { FetchProgress, NextSteps } from '../../../protocol/index.ts';
-import type { ShownSigners } from '../../../protocol/signers/reported-signers.ts';
+import type { FetchProgress, NextSteps, ShownSigners } from '../../../protocol/index.ts';
 import type { FleetState } from '../../../text/fleet-words.ts';
 import type { ReleaseLog } from '../../rules.ts';
 

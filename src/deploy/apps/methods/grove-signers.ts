@@ -3,9 +3,8 @@
  * leaves the other members up to date, and with the retired key, so their status cannot show this.
  */
 
-import type { Environment } from '../../../operator/data-directory.ts';
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
-import type { Problem } from '../../../operator/index.ts';
+import type { Environment, Problem } from '../../../operator/index.ts';
 import {
   appOfParam,
   appValues,

@@ -1,8 +1,7 @@
 /** The state of apps and mappings in the answers. */
 
 import type { ValueSource } from '../../../operator/settings/types.ts';
-import type { AppHealth, FetchProgress } from '../../../protocol/index.ts';
-import type { ParamKind, RequestActor } from '../../../protocol/types.ts';
+import type { AppHealth, FetchProgress, ParamKind, RequestActor } from '../../../protocol/index.ts';
 import type { AppDefinition } from '../rules/app-types.ts';
 
 /**

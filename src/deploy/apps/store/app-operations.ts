@@ -1,7 +1,6 @@
 /** `app_operations`: the newest operations of each app, with their results. */
 
-import { shortOutput } from '../../../protocol/index.ts';
-import type { RequestActor } from '../../../protocol/types.ts';
+import { type RequestActor, shortOutput } from '../../../protocol/index.ts';
 import type { Connections, Writer } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import { boundedLimit, limitSql, operationsPerAppMax } from '../../../store/limits.ts';

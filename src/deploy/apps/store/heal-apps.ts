@@ -4,8 +4,7 @@ import { healingNote } from '../../../ports/index.ts';
 import type { HealableState, LeaderState } from '../../../store/healing/recovery-state.ts';
 import type { SavedRows } from '../../../store/node-store.ts';
 import type { DeployStore } from '../../ports/deploy-store.ts';
-import type { RecordedApp } from '../ports/recorded-app.ts';
-import { lostAppsNote, unconfirmedAppsNote } from '../ports/recorded-app.ts';
+import { lostAppsNote, type RecordedApp, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import { completedFrom, withLosses } from './lost-apps.ts';
 import { appsIn, createLocalApps, type RecordedApps, recordedApps } from './recorded-apps.ts';
 

@@ -11,8 +11,7 @@ import type { Healing } from '../../../ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports/deploy-store.ts';
 import type { AppStore } from '../ports/app-store.ts';
-import type { RecordedApp } from '../ports/recorded-app.ts';
-import { lostAppsNote } from '../ports/recorded-app.ts';
+import { lostAppsNote, type RecordedApp } from '../ports/recorded-app.ts';
 import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
 
 /** Adds what the recovery file lacks from the rows of a damaged database. */

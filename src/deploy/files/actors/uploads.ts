@@ -4,8 +4,7 @@
  */
 
 import type { LifeNotice } from '../../../../machines/notices.ts';
-import { refuse } from '../../../protocol/index.ts';
-import type { Refusal, Result } from '../../../protocol/types.ts';
+import { type Refusal, type Result, refuse } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type {
   FetchOutcome,

@@ -6,8 +6,7 @@
  * definition. Such a pin only lets a node store and pass on blocks: a member places files by the pins of a verified definition.
  */
 
-import { appValues, readSignedApp, withAllTried } from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+import { appValues, type Payload, readSignedApp, withAllTried } from '../../../protocol/index.ts';
 import { manifestBytesMax, type ObjectRef } from './manifest.ts';
 
 /** Of one version. Nobody relays further ones. */

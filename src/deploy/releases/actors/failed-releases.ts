@@ -5,8 +5,7 @@
  * replaces it, and keeps the result in its notes. The list decides nothing on a member.
  */
 
-import type { NoteChanges } from '../../../ports/index.ts';
-import { declareNote } from '../../../ports/index.ts';
+import { declareNote, type NoteChanges } from '../../../ports/index.ts';
 import {
   appOfParam,
   appValues,

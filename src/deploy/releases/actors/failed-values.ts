@@ -5,8 +5,7 @@
  * as `failed-releases.ts` does with definitions. The list decides nothing on a member.
  */
 
-import type { NoteChanges } from '../../../ports/index.ts';
-import { declareNote } from '../../../ports/index.ts';
+import { declareNote, type NoteChanges } from '../../../ports/index.ts';
 import {
   allValues,
   differenceOf,

@@ -1,7 +1,6 @@
 /** On the leader: which release of an app each member runs, or has failed with, by its last report. */
 
-import { type KnownReport, listedApp, listedAppsOf } from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+import { type KnownReport, listedApp, listedAppsOf, type Payload } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 import { emptyReleaseLog, oldestOpenSeq, troublesOf, type Witness, witnessOf } from '../../rules.ts';
 import { reportedDefinitions } from './reported-definitions.ts';

@@ -1,7 +1,6 @@
 /** Finds the definitions that a report is about. A member that is off or behind runs what an earlier version assigned. */
 
-import { definitionsOf, payloadView } from '../../../protocol/index.ts';
-import type { Payload, ReportFacts } from '../../../protocol/types.ts';
+import { definitionsOf, type Payload, payloadView, type ReportFacts } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 import { appChangesAt } from './app-changes-at.ts';
 

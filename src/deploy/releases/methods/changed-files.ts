@@ -1,7 +1,6 @@
 /** Names the carried files that a change of an app's release changes. The definitions have only the hashes of their lists. */
 
-import { comparedValue } from '../../../protocol/index.ts';
-import type { HistoryChange } from '../../../protocol/types.ts';
+import { comparedValue, type HistoryChange } from '../../../protocol/index.ts';
 import type { DeployCaller } from '../../method.ts';
 import { fileChangeLines, fileChanges, type ObjectRef, pinsIn, readManifest } from '../../rules.ts';
 import type { ListedChange } from './results.ts';

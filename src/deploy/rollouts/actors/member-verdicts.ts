@@ -6,8 +6,7 @@ import { type Notices, noticesOf } from '../../../../actors/notice-board.ts';
 import type { PayloadCache } from '../../../../actors/payloads/payload-cache.ts';
 import type { supervisorMachine } from '../../../../machines/supervisor/supervisor-machine.ts';
 import type { Clock } from '../../../ports/index.ts';
-import type { SavedRow } from '../../../protocol/dialling/book.ts';
-import { ByFingerprint, detailFields } from '../../../protocol/index.ts';
+import { ByFingerprint, detailFields, type SavedRow } from '../../../protocol/index.ts';
 import type { DeployResources } from '../../actors/resources.ts';
 import { type GroveVerdicts, judgeGrove, type MemberEvidence } from '../../rules.ts';
 

@@ -43,8 +43,7 @@ import {
 } from '../../rules.ts';
 import { failuresOfAbort, runningTrialSummary, trialSentences } from '../../trials/methods/trial-view.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
-import type { ReportedApp } from '../words/app-advice.ts';
-import { stepBack } from '../words/app-advice.ts';
+import { type ReportedApp, stepBack } from '../words/app-advice.ts';
 import { causeField, type Described, describeMember, type LostAfter } from '../words/member-words.ts';
 import { wantsSecret } from './followers.ts';
 import type { MemberStatus, Rollout, RolloutCounts, RolloutSentence } from './results.ts';

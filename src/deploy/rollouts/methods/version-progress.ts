@@ -17,9 +17,8 @@ import {
 import type { HistoryChange, Payload, Place, Refusal, Result } from '../../../protocol/types.ts';
 import { followedBy } from '../../apps/index.ts';
 import type { DeployNode, DeployView } from '../../method.ts';
-import { type GroveNow, judgeChange, judgeRetry } from '../../rules.ts';
+import { type ChangeProgress, type GroveNow, judgeChange, judgeRetry } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';
-import type { ChangeProgress } from '../rules/change-progress.ts';
 import type { progressParams } from './publish/params.ts';
 
 /** A wait asks for the same few versions up to four times a second, and reading one of a large grove takes ten milliseconds. */

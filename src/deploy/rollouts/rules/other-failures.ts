@@ -1,7 +1,6 @@
 /** The field `failing_otherwise` of an ended trial. */
 
-import { changedNames, failsApartFrom } from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+import { changedNames, failsApartFrom, type Payload } from '../../../protocol/index.ts';
 import { cannotRunAny, isAppObstacle } from './app-readiness.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 

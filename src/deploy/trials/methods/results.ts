@@ -1,7 +1,6 @@
 /** A trial as operators see it. */
 
-import type { NextSteps } from '../../../protocol/index.ts';
-import type { HistoryChange } from '../../../protocol/types.ts';
+import type { HistoryChange, NextSteps } from '../../../protocol/index.ts';
 import type { SharedFailure } from '../../rollouts/methods/results.ts';
 import type { TrialMember } from '../rules/judge-trial.ts';
 import type { TrialState } from '../words/trial-state.ts';

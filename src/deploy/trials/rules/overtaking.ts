@@ -1,8 +1,6 @@
 /** What the members' reports say about a change that meets a running trial: whether it may go first. */
 
-import { appOfParam } from '../../../protocol/index.ts';
-import type { FollowedBy } from '../../../protocol/levels/assigned-apps.ts';
-import type { Place, Trial } from '../../../protocol/types.ts';
+import { appOfParam, type FollowedBy, type Place, type Trial } from '../../../protocol/index.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
 import { appsWithClosedWindow, windowParamsOf } from '../../windows/rules/window-waits.ts';
 import { appsFollowing, type ChangedPlaces, followedPlaces } from './changed-places.ts';

@@ -1,6 +1,5 @@
 /** The one kind of changed value that a trial needs no evidence for. */
-import { isFingerprint } from '../../../protocol/index.ts';
-import type { Place } from '../../../protocol/types.ts';
+import { isFingerprint, type Place } from '../../../protocol/index.ts';
 
 export function isOwnPlace({ on = '' }: Place): boolean {
   return isFingerprint(on);
