@@ -1,7 +1,7 @@
 /** Creates directories. Throws the errors of the file system. */
 import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { isCode } from './durable-file.ts';
+import { isCode } from './file-reason.ts';
 
 /**
  * Creates a directory and its missing parents. Node's `recursive` option loops for ever on file systems that report

@@ -1,4 +1,4 @@
-/** Errors of the file system in plain words. */
+/** Errors of the file system: their codes, and their plain words. */
 
 // i[impl text.file-errors]
 /** Why a file cannot be read or written, to end a sentence that names it. The system's own text for a rare error. */
@@ -14,6 +14,25 @@ export function writeReason(error: unknown): string {
 /** The system's code for an error, or an empty text. It tests no class: in a sandbox such as Jest's, Node's errors have another `Error`. */
 export function errorCode(error: unknown): string {
   return String(Object(error).code ?? '');
+}
+
+/** True when the system gave one of these codes for an error. */
+export function isCode(error: unknown, ...codes: readonly string[]): boolean {
+  return codes.includes(errorCode(error));
+}
+
+/** The result of `work`, or `fallback` if it throws. With `codes`, any other error is thrown on. */
+export function orElse<Value, Fallback = Value>(
+  work: () => Value,
+  fallback: Fallback,
+  ...codes: readonly string[]
+): Value | Fallback {
+  try {
+    return work();
+  } catch (error) {
+    if (codes.length === 0 || isCode(error, ...codes)) return fallback;
+    throw error;
+  }
 }
 
 const reasons: { readonly [code: string]: string | undefined } = {

@@ -1,6 +1,6 @@
 /** `lock.pid` of a data directory: the number of the process that holds its lock. Messages use it; the lock does not depend on it. */
 import { join } from 'node:path';
-import { isCode } from './durable-file.ts';
+import { isCode, orElse } from './file-reason.ts';
 import { readBytes } from './read-text.ts';
 
 export const pidFileName = 'lock.pid';
@@ -18,12 +18,8 @@ export function runningPid(directory: string): number | null {
 
 /** Null when the file is missing, unreadable or holds no number. */
 export function readPid(directory: string): number | null {
-  try {
-    const pid = Number(readBytes(join(directory, pidFileName), pidFileBytesMax).toString());
-    return Number.isSafeInteger(pid) && pid > 0 ? pid : null;
-  } catch {
-    return null;
-  }
+  const pid = orElse(() => Number(readBytes(join(directory, pidFileName), pidFileBytesMax).toString()), 0);
+  return Number.isSafeInteger(pid) && pid > 0 ? pid : null;
 }
 
 function isAlive(pid: number): boolean {

@@ -4,8 +4,7 @@ import { readSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { decodeText } from '../text/index.ts';
-import { isCode } from './durable-file.ts';
-import { fileReason } from './file-reason.ts';
+import { fileReason, orElse } from './file-reason.ts';
 import { withOpenFile } from './open-file.ts';
 
 // i[impl text.home]
@@ -26,12 +25,7 @@ export function expandHome(
 /** Null without `HOME` for a user id that has no account, as in a container. An empty `HOME` would mean the working directory. */
 export function homeDirectory({ HOME }: { readonly [name: string]: string | undefined }): string | null {
   if (HOME?.startsWith('/')) return HOME;
-  try {
-    return userInfo().homedir || null;
-  } catch (error) {
-    if (isCode(error, 'ERR_SYSTEM_ERROR')) return null;
-    throw error;
-  }
+  return orElse(() => userInfo().homedir || null, null, 'ERR_SYSTEM_ERROR');
 }
 
 /** A params file may name thousands of short files, so the buffer starts small. */

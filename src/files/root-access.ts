@@ -9,7 +9,7 @@
 
 import { constants, existsSync, lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { isCode } from './durable-file.ts';
+import { orElse } from './file-reason.ts';
 import { withOpenFile } from './open-file.ts';
 
 /** As many as Linux follows. */
@@ -117,10 +117,5 @@ export function refuseUnsafeLinks(directory: string, depth = 1): void {
 
 /** Undefined when `lstat` fails. The use of such a path then fails with the system's own error. */
 function entryAt(path: string): Stats | undefined {
-  try {
-    return lstatSync(path);
-  } catch (error) {
-    if (isCode(error, 'ENOENT', 'ENOTDIR', 'EACCES', 'ENAMETOOLONG')) return undefined;
-    throw error;
-  }
+  return orElse(() => lstatSync(path), undefined, 'ENOENT', 'ENOTDIR', 'EACCES', 'ENAMETOOLONG');
 }

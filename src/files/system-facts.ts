@@ -4,6 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { hostname, networkInterfaces, uptime } from 'node:os';
+import { orElse } from './file-reason.ts';
 
 export const ownInterfaces = lastKnown(() => networkInterfaces(), {});
 export const ownHostname = lastKnown(() => hostname(), 'unknown');
@@ -15,11 +16,7 @@ export const mountTable = lastKnown(() => readFileSync('/proc/self/mountinfo', '
 function lastKnown<Fact>(read: () => Fact, unknown: Fact): () => Fact {
   let last = unknown;
   return () => {
-    try {
-      last = read();
-    } catch {
-      // The next call asks again.
-    }
+    last = orElse(read, last);
     return last;
   };
 }

@@ -3,6 +3,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { join, posix } from 'node:path';
+import { orElse } from '../files/index.ts';
 import { packageRoot } from '../operator/index.ts';
 import { assetBytesMax, assetsMax } from './limits.ts';
 import { answerCompressed, answerText, compress } from './responses.ts';
@@ -62,13 +63,8 @@ export function createAssets(directory: string): Assets {
 }
 
 function listFiles(directory: string): readonly string[] {
-  let entries: readonly string[];
-  try {
-    entries = readdirSync(directory, { recursive: true, encoding: 'utf8' });
-  } catch {
-    // This installation has no built page. Everything else works, and `/` explains it.
-    return [];
-  }
+  // An installation may have no built page. Everything else works then, and `/` explains it.
+  const entries = orElse(() => readdirSync(directory, { recursive: true, encoding: 'utf8' }), []);
   return entries
     .filter((name) => isFile(join(directory, name)))
     .slice(0, assetsMax)

@@ -1,8 +1,8 @@
 /** Reads the certificate of the page and its key, and tries a TLS handshake with them before anybody needs it. */
-import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { duplexPair } from 'node:stream';
 import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
-import { readTextFile } from '../files/index.ts';
+import { orElse, readTextFile } from '../files/index.ts';
 import { InspectorError } from './inspector-error.ts';
 
 const pemBytesMax = 1_048_576;
@@ -96,13 +96,14 @@ export function certificateProblem(certificate: PemFile, key: PemFile): string |
   if (!holdsKey(key.text)) return `${key.path} holds no private key: ${nameKey}`;
   if (/ENCRYPTED/.test(key.text))
     return `the key in ${key.path} is locked with a passphrase: unlock it with \`openssl pkey -in FILE -out NEW\``;
-  const privateKey = attempt(() => createPrivateKey(key.text));
+  // The errors of OpenSSL name its own functions, which helps nobody.
+  const privateKey = orElse(() => createPrivateKey(key.text), null);
   if (privateKey === null) return `the key in ${key.path} ${damaged}`;
   if (!/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----/.test(certificate.text))
     return `${certificate.path} holds no certificate: name its file with --inspect-tls-cert`;
-  const leaf = attempt(() => new X509Certificate(certificate.text));
+  const leaf = orElse(() => new X509Certificate(certificate.text), null);
   if (leaf === null) return `the certificate in ${certificate.path} ${damaged}`;
-  return isKeyOf(leaf, privateKey)
+  return orElse(() => leaf.checkPrivateKey(privateKey), false)
     ? null
     : `the key in ${key.path} belongs to another certificate than ${certificate.path}: ${nameKey}`;
 }
@@ -114,17 +115,4 @@ const damaged =
 
 function holdsKey(text: string): boolean {
   return /-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text);
-}
-
-function isKeyOf(certificate: X509Certificate, key: KeyObject): boolean {
-  return attempt(() => certificate.checkPrivateKey(key)) === true;
-}
-
-function attempt<Value>(act: () => Value): Value | null {
-  try {
-    return act();
-  } catch {
-    // OpenSSL names its own functions, which helps nobody.
-    return null;
-  }
 }

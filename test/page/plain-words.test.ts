@@ -1,11 +1,16 @@
 /** The page's texts for events of the node, instead of their technical names. */
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { groveEventTypes } from '../../machines/grove-events.ts';
-import { deployEventTypes } from '../../src/deploy/machine/deploy-events.ts';
 import { eventWords } from '../../src/inspector/web/data/plain-words.ts';
+import { deployEvents, deployEventTypes } from '../tidy/documents.ts';
+import { treeOf } from '../tidy/tree.ts';
+
+const source = readFileSync(new URL(`../../${deployEvents}`, import.meta.url), 'utf8');
+const types = [...groveEventTypes, ...deployEventTypes(treeOf({ [deployEvents]: source }))];
 
 describe('an event in words', () => {
-  it.each([...groveEventTypes, ...deployEventTypes])('says what %s means', (type) => {
+  it.each(types)('says what %s means', (type) => {
     const words = eventWords({ id: '1', type, timestamp: '2026-01-01T00:00:00Z', at: 0, data: {} });
     expect(words).not.toContain(type);
     expect(words).toMatch(/ /);

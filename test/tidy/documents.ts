@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { entriesOf, type Finding, isNode, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
 
 const operatorEvents = 'machines/grove-events.ts';
+export const deployEvents = 'src/deploy/machine/deploy-events.ts';
 
 /** machines/README.md lists every event of the machines and every wire message, and nothing else. */
 export function checkMachineEvents(tree: Tree): readonly Finding[] {
@@ -41,16 +42,25 @@ export function checkMachineEvents(tree: Tree): readonly Finding[] {
 
 /** docs/reference/events.md lists every event an operator can see. */
 export function checkOperatorEvents(tree: Tree): readonly Finding[] {
-  const declared = [
-    ...listedValues(tree, operatorEvents, 'groveEventTypes'),
-    ...listedValues(tree, 'src/deploy/machine/deploy-events.ts', 'deployEventTypes'),
-  ];
+  const declared = [...listedValues(tree, operatorEvents, 'groveEventTypes'), ...deployEventTypes(tree)];
   return compare(tree, {
     document: 'docs/reference/events.md',
     heading: /event/i,
     code: operatorEvents,
     declared,
   });
+}
+
+/** The events of apps and trials, which only a type lists. */
+export function deployEventTypes(tree: Tree): readonly string[] {
+  return declarationOf(tree, deployEvents, 'DeployEventShapes', 'TSInterfaceDeclaration').flatMap(
+    ({ body }) => {
+      const members: readonly unknown[] = isNode(body) && Array.isArray(body.body) ? body.body : [];
+      return members.flatMap((member) =>
+        isNode(member) && isNode(member.key) ? [String(member.key.name ?? member.key.value)] : [],
+      );
+    },
+  );
 }
 
 /** docs/reference/errors.md lists refusals, abort reasons, close codes and exit codes, each in a section of its own. */

@@ -1,7 +1,7 @@
 /** What the data directory itself shows, with and without a running node: its disk, and who may read its files. */
 import { constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { diskOf, isCode, isGroupVolume, isLink, pidFileName } from '../../files/index.ts';
+import { diskOf, isGroupVolume, isLink, orElse, pidFileName } from '../../files/index.ts';
 import { accessFailure, bad, type Finding, good } from './finding.ts';
 
 /** As "What a node needs" in docs/install.md says. */
@@ -121,10 +121,5 @@ function directoryRights(directory: string, stats: Stats, owner: Stats): Finding
 
 /** Null for a missing file, or without permission to read the directory. */
 function statOrNull(path: string): Stats | null {
-  try {
-    return statSync(path);
-  } catch (error) {
-    if (isCode(error, 'ENOENT', 'EACCES', 'ENOTDIR')) return null;
-    throw error;
-  }
+  return orElse(() => statSync(path), null, 'ENOENT', 'EACCES', 'ENOTDIR');
 }

@@ -15,7 +15,7 @@ import {
   type ObjectRef,
   readManifest,
 } from '../../deploy/rules.ts';
-import { diskOf, hashOf, makeDirectory } from '../../files/index.ts';
+import { diskOf, hashOf, makeDirectory, orElse } from '../../files/index.ts';
 import type { Environment } from '../../operator/index.ts';
 import { isHex } from '../../protocol/index.ts';
 
@@ -38,9 +38,9 @@ export class UploadCache {
     const home = [XDG_CACHE_HOME, HOME && join(HOME, '.cache')].find((path) => path?.startsWith('/'));
     if (home === undefined) return null;
     const directory = join(home, 'seedling', 'uploads', hashOf(Buffer.from(name)));
-    return orNull(() =>
-      [dirname(directory), directory].every(makePrivate) ? new UploadCache(directory, next) : null,
-    );
+    const open = () =>
+      [dirname(directory), directory].every(makePrivate) ? new UploadCache(directory, next) : null;
+    return orElse(open, null);
   }
 
   private constructor(directory: string, next: Manifest) {
@@ -62,26 +62,26 @@ export class UploadCache {
     const path = join(this.#directory, sha256 === this.last?.pin.sha256 ? 'manifest' : sha256);
     const bytes = readCached(path);
     if (bytes !== null && hashOf(bytes) === sha256) return bytes;
-    orNull(() => remove(path));
+    orElse(() => remove(path), null);
     return null;
   }
 
   /** Returns whether the block was written. */
   add(sha256: string, bytes: Uint8Array): boolean {
     this.#roomBytes -= bytes.length + fileOverheadBytes;
-    return this.#roomBytes > 0 && orNull(() => this.#write(sha256, bytes)) !== null;
+    return this.#roomBytes > 0 && orElse(() => this.#write(sha256, bytes), null) !== null;
   }
 
   /** Stores the uploaded source as the base for the next upload. `read` gives the blocks that the leader had already. */
   async finish(read: (block: ObjectRef) => Uint8Array): Promise<void> {
-    const cached = orNull(() => {
+    const cached = orElse(() => {
       this.#write('manifest', encodeManifest(this.#next));
       this.#reserve(this.#next);
       return this.#keepOnly(this.#next);
-    });
+    }, null);
     if (cached === null) return;
     for (const block of blocksOfSource(this.#next).filter(({ sha256 }) => !cached.has(sha256))) {
-      if (!orNull(() => this.add(block.sha256, read(block)))) return;
+      if (!orElse(() => this.add(block.sha256, read(block)), false)) return;
       await nextTurn();
     }
   }
@@ -133,19 +133,11 @@ function makePrivate(directory: string): boolean {
 }
 
 function readCached(path: string): Buffer | null {
-  return orNull(() => {
+  return orElse(() => {
     const stats = lstatSync(path);
     return stats.isFile() && stats.size <= manifestBytesMax ? readFileSync(path) : null;
-  });
+  }, null);
 }
 
 const hashesIn = (directory: string) => readdirSync(directory).filter((name) => isHex(name, 32));
 const remove = (path: string) => rmSync(path, { recursive: true, force: true });
-
-function orNull<Value>(work: () => Value): Value | null {
-  try {
-    return work();
-  } catch {
-    return null;
-  }
-}

@@ -1,6 +1,7 @@
 /** The message of a deploy without `--message`: the git commit that it was made from. A later deploy looks for that commit. */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
+import { orElse } from '../../files/index.ts';
 import { errorText, plainValue, readSignedApp } from '../../protocol/index.ts';
 import type { CommandContext, CtlIo } from '../context.ts';
 import { listSuffix } from '../files/file-list.ts';
@@ -59,23 +60,15 @@ export function hasRelease(
 
 /** The release in the signed `file` as HEAD has it. Undefined also where git fails, which `hasRelease` then reports. */
 export function committedDigest({ io }: CommandContext, file: string): string | undefined {
-  try {
-    return digestAt(io.env, file, 'HEAD');
-  } catch {
-    return undefined;
-  }
+  return orElse(() => digestAt(io.env, file, 'HEAD'), undefined);
 }
 
 /** Whether a whole clone would tell that HEAD has a release, by the committed signed `file` or by the commit in the release's message. */
 export function isShownByGit(context: CommandContext, file: string, message = ''): boolean {
   if (committedDigest(context, file) !== undefined) return true;
   if (commitIn(message) === undefined || dateLike.test(message)) return false;
-  try {
-    return git(dirname(file), context.io.env, ['rev-parse', '--git-dir']).length > 0;
-  } catch {
-    // `hasRelease` has reported the failure.
-    return false;
-  }
+  // `hasRelease` has reported any failure.
+  return orElse(() => git(dirname(file), context.io.env, ['rev-parse', '--git-dir']).length > 0, false);
 }
 
 function commitIn(message: string): string | undefined {

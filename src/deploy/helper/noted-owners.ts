@@ -8,7 +8,7 @@
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileReason, replaceFileDurably } from '../../files/index.ts';
+import { fileReason, orElse, replaceFileDurably } from '../../files/index.ts';
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 
 export interface NotedOwner {
@@ -44,12 +44,8 @@ export class NotedOwners {
   }
 
   of(app: string): readonly NotedOwner[] {
-    try {
-      return JSON.parse(readFileSync(this.#pathOf(app), 'utf8')) as NotedOwner[];
-    } catch {
-      // Most apps have no notes. Damaged notes excuse no directory, and the next task writes them anew.
-      return [];
-    }
+    // Most apps have no notes. Damaged notes excuse no directory, and the next task writes them anew.
+    return orElse(() => JSON.parse(readFileSync(this.#pathOf(app), 'utf8')) as NotedOwner[], []);
   }
 
   /** Returns why the owners could not be noted. */

@@ -3,7 +3,7 @@
 import { constants, existsSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
-import { readBytes, readTextFile } from '../../../files/index.ts';
+import { orElse, readBytes, readTextFile } from '../../../files/index.ts';
 import { withoutCodeFence } from '../../../text/index.ts';
 import {
   type AppDefinition,
@@ -115,9 +115,5 @@ export function templateIfHere({ template, template_file }: AppRender): string {
 
 /** A template that cannot be read here may lie on the node's machine, which judges it. */
 function textIfHere(path: string): string {
-  try {
-    return readTextFile(path, templateFileBytesMax);
-  } catch {
-    return '';
-  }
+  return orElse(() => readTextFile(path, templateFileBytesMax), '');
 }

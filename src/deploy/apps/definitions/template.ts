@@ -24,8 +24,6 @@ import {
   type ValueTag,
 } from './template-syntax.ts';
 
-export type { TemplateProblem };
-
 export interface Rendered {
   readonly text: string;
   /** The content of a file with a part from base64, which `text` lacks. */

@@ -11,7 +11,7 @@ import {
 import { mkdir, open, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { hashOf, replaceFileDurably } from '../../../files/index.ts';
+import { flushNames, hashOf, orElse, replaceFileDurably } from '../../../files/index.ts';
 import type {
   ActionOutcome,
   AppContent,
@@ -34,7 +34,7 @@ import { canOwnDirectories, ownerOf } from './file-owner.ts';
 import { noteProgress } from './file-pulse.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { readMadeFrom } from './render-file.ts';
-import { rightsOf, sealOf, syncDirectory, type TargetFiles, temporaryOf } from './replace-file.ts';
+import { rightsOf, sealOf, type TargetFiles, temporaryOf } from './replace-file.ts';
 import { shareOf } from './shares.ts';
 
 export interface CopiesOptions {
@@ -82,12 +82,9 @@ export function openCopies(options: CopiesOptions): AppCopies {
     architecture: debianArchitecture(process.arch),
     record() {
       if (!existsSync(directory)) return null;
-      try {
-        return JSON.parse(readFileSync(recordPath, 'utf8')) as CopiesRecord;
-      } catch {
-        // Without a record the journal still keeps the blocks of the last good files, and the node is asked for the rest.
-        return { good: [], packages: [] };
-      }
+      // Without a record the journal still keeps the blocks of the last good files, and the node is asked for the rest.
+      const none: CopiesRecord = { good: [], packages: [] };
+      return orElse(() => JSON.parse(readFileSync(recordPath, 'utf8')) as CopiesRecord, none);
     },
     writeRecord(record) {
       try {
@@ -178,12 +175,9 @@ function entryAt(path: string): PathEntry | null {
   if (status == null) return null;
   if (status.isDirectory()) return { is: 'directory', rights: rightsOf(status) };
   if (!status.isSymbolicLink()) return { is: 'file' };
-  try {
-    return { is: 'link', destination: resolve(withoutLinks(dirname(path)), readlinkSync(path)) };
-  } catch {
-    // The link has just been removed.
-    return null;
-  }
+  // The link may have just been removed.
+  const destination = orElse(() => resolve(withoutLinks(dirname(path)), readlinkSync(path)), null);
+  return destination === null ? null : { is: 'link', destination };
 }
 
 export function withoutLinks(path: string): string {
@@ -224,12 +218,10 @@ function inspector(copiesAt: CopiesOptions['copiesAt']) {
 
 /** The text of a link. Null when the directory's owner has replaced or removed the link since its seal was compared. */
 function sealedLink(path: string, seal: string): string | null {
-  try {
-    const link = readlinkSync(path);
-    return sealOf(lstatSync(path, { bigint: true })) === seal ? link : null;
-  } catch {
-    return null;
-  }
+  const link = orElse(() => readlinkSync(path), null);
+  return link !== null && orElse(() => sealOf(lstatSync(path, { bigint: true })) === seal, false)
+    ? link
+    : null;
 }
 
 async function flushDirectories(
@@ -289,7 +281,7 @@ async function lacking(
 /** A half-written object does no harm, because every read verifies. */
 async function store(directory: string, sha256: string, bytes: Uint8Array): Promise<void> {
   const made = await mkdir(directory, { recursive: true, mode: 0o700 });
-  if (made !== undefined) for (const path of [directory, made]) await syncDirectory(dirname(path));
+  if (made !== undefined) for (const path of [directory, made]) await flushNames(dirname(path));
   await writeFile(join(directory, sha256), bytes, { mode: 0o600 });
 }
 
@@ -300,7 +292,7 @@ async function flush(directory: string, objects: readonly ObjectRef[]): Promise<
   };
   for (let at = 0; at < objects.length; at += flushesAtOnce)
     await Promise.all(objects.slice(at, at + flushesAtOnce).map(flushOne));
-  if (objects.length > 0) await syncDirectory(directory);
+  if (objects.length > 0) await flushNames(directory);
 }
 
 async function keepOnly(directory: string, hashes: ReadonlySet<string>): Promise<void> {

@@ -7,7 +7,7 @@
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import * as z from 'zod';
-import { fileReason, hashOf, isCode, replaceFileDurably, syncDirectory } from '../../../files/index.ts';
+import { fileReason, hashOf, orElse, replaceFileDurably, syncDirectory } from '../../../files/index.ts';
 import { openSecretBox } from '../../../keys/secret-box/index.ts';
 import type { SecretBox } from '../../../ports/index.ts';
 import type {
@@ -265,12 +265,8 @@ export function openLedger(directory: string): FileLedger {
 const logShareMax = 0.25;
 
 function listIn<Item>(text: string): readonly Item[] {
-  try {
-    return JSON.parse(text) as readonly Item[];
-  } catch {
-    // An app deletes no file whose entry is damaged, which is safe.
-    return [];
-  }
+  // An app deletes no file whose entry is damaged, which is safe.
+  return orElse(() => JSON.parse(text) as readonly Item[], []);
 }
 
 function appsIn(directory: string): readonly string[] {
@@ -279,12 +275,7 @@ function appsIn(directory: string): readonly string[] {
 }
 
 export function readIfThere(path: string): string | null {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch (error) {
-    if (isCode(error, 'ENOENT')) return null;
-    throw error;
-  }
+  return orElse(() => readFileSync(path, 'utf8'), null, 'ENOENT');
 }
 
 function writePrivately(path: string, text: string): void {

@@ -1,7 +1,7 @@
 /** Commands that have the service manager restart this node: they end the node, and would do so again at each try. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readBytesUpTo } from '../../../files/index.ts';
+import { orElse, readBytesUpTo } from '../../../files/index.ts';
 import { shareOf } from './shares.ts';
 
 /** The name of the unit in Grove's package and documentation. */
@@ -31,13 +31,8 @@ function scriptsOf([program = '', ...words]: readonly string[], path: string): r
   return [...found, ...words.filter((word) => word.startsWith('/'))].flatMap((file) => {
     // The word may be a target.
     if (shareOf(file) !== null) return [];
-    try {
-      const text = Buffer.from(readBytesUpTo(file, scriptBytesMax)).toString('latin1');
-      return text.startsWith('#!') ? [text.replace(/^\s*#.*$/gm, '')] : [];
-    } catch {
-      // The file is missing or unreadable.
-      return [];
-    }
+    const text = orElse(() => Buffer.from(readBytesUpTo(file, scriptBytesMax)).toString('latin1'), '');
+    return text.startsWith('#!') ? [text.replace(/^\s*#.*$/gm, '')] : [];
   });
 }
 
@@ -55,13 +50,9 @@ function restarts(units: readonly string[], text: string): boolean {
 
 /** The unit that systemd runs this process in, and the usual one. */
 export function ownUnits(): readonly string[] {
-  let groups: string;
-  try {
-    groups = readFileSync('/proc/self/cgroup', 'utf8');
-  } catch {
-    // Not on Linux.
-    return [usualUnit];
-  }
+  // Only Linux has this file.
+  const groups = orElse(() => readFileSync('/proc/self/cgroup', 'utf8'), null);
+  if (groups === null) return [usualUnit];
   const names = [...groups.matchAll(/([^/\n]+)\.service$/gm)].map(([, name = '']) => name);
   return [usualUnit, ...names];
 }

@@ -1,7 +1,7 @@
 /** Explains to operators why a command could not start. */
 import { existsSync, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { errorCode } from '../../../files/index.ts';
+import { errorCode, orElse } from '../../../files/index.ts';
 import { errorText, printable } from '../../../protocol/index.ts';
 import type { HookRun, HookStartFailure } from '../../ports.ts';
 import { hookRunIdPattern, hookStartBytesMax, hookStartStringBytesMax } from '../rules/index.ts';
@@ -105,11 +105,7 @@ function tooBig(strings: readonly string[]): HookStartFailure | null {
 }
 
 function isDirectory(path: string): boolean {
-  try {
-    return statSync(path).isDirectory();
-  } catch {
-    return false;
-  }
+  return orElse(() => statSync(path).isDirectory(), false);
 }
 
 function show(text: string): string {
