@@ -3,8 +3,8 @@
 import type { Offer } from '../../src/protocol/gossip/broadcast-tree.ts';
 import type { TermsPins } from '../../src/protocol/leaders/terms.ts';
 import type { PayloadLimits } from '../../src/protocol/limits.ts';
-import type { AbortReason, Retry, VersionId, VersionMessage } from '../../src/protocol/types.ts';
-import type { Membership, RefusedHash } from '../events.ts';
+import type { AbortReason, VersionId, VersionMessage } from '../../src/protocol/types.ts';
+import type { Committed, Membership, RefusedHash } from '../events.ts';
 
 /** A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again. */
 export interface QueuedCandidate {
@@ -55,14 +55,8 @@ export interface StoreInput {
   readonly replacesSameSeq: boolean;
 }
 
-export interface PayloadStored {
+export interface PayloadStored extends Committed {
   readonly type: 'payload.stored';
-  readonly membership: Membership;
-  readonly membersAdded: readonly string[];
-  readonly membersRemoved: readonly string[];
-  readonly paramsChanged: readonly string[];
-  readonly retries?: readonly Retry[];
-  readonly setAside?: number;
 }
 
 export type StoreDone = PayloadStored | { readonly type: 'store.failed'; readonly detail: string };

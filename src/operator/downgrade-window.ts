@@ -7,8 +7,7 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { isCode, readTextFile } from '../files/index.ts';
-import { formatTimestamp, parseTimestamp, problemOf } from '../protocol/index.ts';
-import { type Refused, refuse } from './errors.ts';
+import { formatTimestamp, parseTimestamp, problemOf, type Refused, refuse } from '../protocol/index.ts';
 import type { NodeView } from './node-view.ts';
 import type { Problem } from './served-node.ts';
 

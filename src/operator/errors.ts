@@ -1,8 +1,6 @@
 /** The table of refusals of the operator interface. `docs/reference/errors.md` is held to it by a test. */
 import type { ErrorCode } from '../protocol/types.ts';
 
-export { type Refused, refuse } from '../protocol/index.ts';
-
 // i[impl errors.codes]
 /** What each code tells an operator. */
 export const errorTable: { readonly [Code in ErrorCode]: string } = {

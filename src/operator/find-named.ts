@@ -1,8 +1,7 @@
 /** Finds a member or a key by the name that an operator typed. The command line loads this file too, so it needs no schema. */
-import { printable, refuseField } from '../protocol/index.ts';
+import { printable, refuse, refuseField } from '../protocol/index.ts';
 import type { Refusal, Result } from '../protocol/types.ts';
 import { findByName, type Named } from '../text/index.ts';
-import { refuse } from './errors.ts';
 
 /** Finds the entry of `known` that an operator named. A refusal says what to type instead. */
 export function findNamed<Known extends Named>(

@@ -1,6 +1,7 @@
 /** Reads a node's events through its restarts, for `events` of the command line and of a client. */
+
+import type { Refused } from '../protocol/index.ts';
 import type { EventLine, OperatorClient } from './client.ts';
-import type { Refused } from './errors.ts';
 import { OperatorError, type OperatorFailure } from './operator-error.ts';
 import { pause } from './pause.ts';
 

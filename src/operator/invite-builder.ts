@@ -4,9 +4,9 @@ import {
   inviteFromParts,
   inviteInvitersMax,
   inviteNamesMax,
+  isNamedAddress,
   isObject,
   isPrivateAddress,
-  parseNamedAddress,
   refusalOf,
 } from '../protocol/index.ts';
 import type { Json, Refusal, Result } from '../protocol/types.ts';
@@ -44,9 +44,9 @@ export function buildInvite(
   const reached = members(true, true).toSorted((left, right) => isPrivate(left) - isPrivate(right));
   const others = [...members(true, false), ...members(false, true)].flat();
   const names = [...own, ...reached.flat(), ...others]
-    .filter(({ address }) => isName(address))
+    .filter(({ address }) => isNamedAddress(address))
     .slice(0, inviteNamesMax);
-  const numbers = (some: typeof own) => some.filter(({ address }) => !isName(address));
+  const numbers = (some: typeof own) => some.filter(({ address }) => !isNamedAddress(address));
   const ownNumbers = numbers(own).slice(0, ownAddressesMax);
   const inviters = [
     ...ownNumbers.filter(({ address }) => !isPrivateAddress(address)),
@@ -81,16 +81,12 @@ function addressesOf(peer: PeerStatus): readonly string[] {
   const known = [peer.reached_at, peer.given_at, ...peer.addresses].filter(
     (address) => address !== undefined,
   );
-  const [best, ...numbers] = known.filter((address) => !isName(address));
+  const [best, ...numbers] = known.filter((address) => !isNamedAddress(address));
   const ofOtherVersion = canBeDialled(peer)
     ? numbers.filter((address) => address.startsWith('[') !== best?.startsWith('['))
     : [];
   const second = ofOtherVersion.find((address) => !isPrivateAddress(address)) ?? ofOtherVersion[0];
-  return [best, second, known.find(isName)].filter((address) => address !== undefined);
-}
-
-function isName(address: string): boolean {
-  return parseNamedAddress(address) !== null;
+  return [best, second, known.find(isNamedAddress)].filter((address) => address !== undefined);
 }
 
 function recoveryKeyOf(payload: Json): Pick<Invite, 'recovery_key'> {

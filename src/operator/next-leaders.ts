@@ -57,14 +57,8 @@ const lookEveryMs = 50;
 
 // g[impl terms.heard]
 /** `grove join` can answer on the member before its first link is made. */
-export function isHeardSoon(
-  parts: NodeView,
-  fingerprint: string,
-  { byReport = false } = {},
-): Promise<boolean> {
-  return isTrueSoon(parts, () =>
-    byReport ? knownReports(parts).known.get(fingerprint) !== undefined : wasHeard(parts, fingerprint),
-  );
+export function isHeardSoon(parts: NodeView, fingerprint: string): Promise<boolean> {
+  return isTrueSoon(parts, () => wasHeard(parts, fingerprint));
 }
 
 export async function isTrueSoon(

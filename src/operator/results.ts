@@ -12,7 +12,7 @@ import type { OperatorRole } from './roles.ts';
 import type { GroveStatus } from './served-node.ts';
 import type { NamedMember, ShownValue } from './settings/types.ts';
 
-export type { MembershipSummary, MissingSecret } from '../protocol/index.ts';
+export type { MissingSecret } from '../protocol/index.ts';
 
 /** An object without fields. */
 export type Empty = Record<never, never>;

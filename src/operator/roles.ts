@@ -1,5 +1,5 @@
 /** The roles of operators' keys. The contract says which method needs which role. */
-import { type Refused, refuse } from './errors.ts';
+import { type Refused, refuse } from '../protocol/index.ts';
 
 /** Ascending: each role may do all that the roles before it may. */
 export const roles = ['read', 'publish', 'admin'] as const;

@@ -7,11 +7,12 @@ import {
   nameRule,
   normalisePeerAddress,
   peerAddressProblem,
+  type Refused,
+  refuse,
   refuseField,
   unprefixedName,
 } from '../protocol/index.ts';
 import { fingerprintProblem, isTimeZone, plainFingerprint, plainLabel } from '../text/index.ts';
-import { type Refused, refuse } from './errors.ts';
 import { newcomerGroupsMax } from './limits.ts';
 
 /** A whole fingerprint: invitations, new operator keys and pinned leaders need all 64 digits. */

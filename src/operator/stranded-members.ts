@@ -3,6 +3,8 @@
  * member knows: a hub is known to the members that hold a version which lists it, and that were running after it had joined.
  * Where the evidence is missing, the member counts as stranded, because a needless refusal is cheaper than a journey.
  */
+
+import type { Refused } from '../protocol/index.ts';
 import {
   fewOf,
   guarded,
@@ -14,7 +16,6 @@ import {
   printable,
 } from '../protocol/index.ts';
 import type { Named } from '../text/index.ts';
-import type { Refused } from './errors.ts';
 import { wantedVersion } from './grove-view.ts';
 import type { KnownMember, PeerStatus, ServedNode } from './served-node.ts';
 

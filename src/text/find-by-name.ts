@@ -99,6 +99,6 @@ function list(candidates: readonly Named[], conjunction: string): string {
   return all.length === 1 ? all.join('') : `${all.slice(0, -1).join(', ')} ${conjunction} ${all.at(-1)}`;
 }
 
-function foldCase(text: string): string {
+export function foldCase(text: string): string {
   return plainLabel(text).toLowerCase();
 }

@@ -3,7 +3,7 @@
  * test knows nothing of the leader's rule: only what the operator typed, and what the command printed. `READER_SEEDS` plays more seeds.
  */
 import { expect, it } from 'vitest';
-import { isHeardSoon } from '../../src/operator/next-leaders.ts';
+import { knownReports } from '../../src/operator/grove-view.ts';
 import { secretsByKey } from '../../src/protocol/index.ts';
 import { SeededRandom } from '../../src/simulation/world/seeded-random.ts';
 import { ctl } from '../cli/ctl.ts';
@@ -129,7 +129,7 @@ class Operator {
   /** The next version after a machine's first report has its keys. */
   async heard(machine: OperatedNode): Promise<OperatedNode> {
     await expect
-      .poll(() => isHeardSoon(this.#leader.served, machine.fingerprint, { byReport: true }))
+      .poll(() => knownReports(this.#leader.served).known.get(machine.fingerprint) !== undefined)
       .toBe(true);
     await this.#leader.run('set', 'motto', this.#fresh());
     return machine;
@@ -250,7 +250,7 @@ it.each(seeds)(
 async function groveWithFiles() {
   const [office, one, two] = (await groveOf('one', 'two')) as [OperatedNode, OperatedNode, OperatedNode];
   for (const { fingerprint } of [one, two])
-    await expect.poll(() => isHeardSoon(office.served, fingerprint, { byReport: true })).toBe(true);
+    await expect.poll(() => knownReports(office.served).known.get(fingerprint) !== undefined).toBe(true);
   const apply = (file: object, ...flags: string[]) =>
     ctl(['--data-dir', office.dataDir, 'grove', 'apply', '-', ...flags], {
       stdin: JSON.stringify(file),

@@ -1,7 +1,7 @@
 /** The documented list of error codes matches the code. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { errorTable } from '../../src/operator/index.ts';
+import { errorTable } from '../../src/operator/errors.ts';
 
 const reference = readFileSync(new URL('../../docs/reference/errors.md', import.meta.url), 'utf8');
 

@@ -2,6 +2,7 @@
  * Reads the daemon's options from the command line, the environment (`SEEDLING_…`), a config file in YAML or JSON,
  * and defaults, in this order. Each source is checked before any is used.
  */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
@@ -20,6 +21,7 @@ import {
 } from '../../text/index.ts';
 import { describeProblems, type FileProblem, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import type { InspectorSettings } from '../node-inspector.ts';
+import { inspectDefault, metricsDefault } from '../node-inspector.ts';
 import {
   fieldsOf,
   type GivenSettings,
@@ -28,7 +30,6 @@ import {
   settingRows,
   withoutCredentials,
 } from '../settings-table.ts';
-import { inspectorOf } from './inspector-configuration.ts';
 import { fromFile, fromOptions, fromText, gather, optionOf } from './setting-sources.ts';
 
 export const configFileName = 'seedling.yaml';
@@ -257,4 +258,30 @@ function checked(settings: object, sourceName: (row: SettingRow) => string | und
 /** Of a variable. A file of variables that Windows saved leaves a carriage return at the end of each. */
 function nonEmpty(value: string | undefined): string | undefined {
   return value?.replace(/\r$/, '') || undefined;
+}
+
+// w[impl page.configuration]
+/** The options of the page and of the server for metrics, where switched on. `home` reads `~` in a path. A mistake is returned as words for the operator. */
+function inspectorOf(
+  settings: GivenSettings,
+  home: (path: string) => string,
+): { readonly inspector?: InspectorSettings; readonly metrics?: string } | string {
+  const { inspect = false, metrics = false, inspect_tls_cert: certificate, inspect_tls_key: key } = settings;
+  const monitoring = metrics === false ? {} : { metrics: metrics === true ? metricsDefault : metrics };
+  if (inspect === false) return monitoring;
+  if ((certificate === undefined) !== (key === undefined)) {
+    return 'inspect_tls_cert and inspect_tls_key go together: give both or neither';
+  }
+  return {
+    ...monitoring,
+    inspector: {
+      address: inspect === true ? inspectDefault : inspect,
+      readOnly: settings.inspect_read_only ?? false,
+      hosts: settings.inspect_hosts ?? [],
+      tls:
+        certificate === undefined || key === undefined
+          ? null
+          : { certificate: home(certificate), key: home(key) },
+    },
+  };
 }

@@ -5,10 +5,10 @@ import {
   decodeBase64url,
   isListed,
   isObject,
+  refuse,
   sealedRequestCharactersMax,
 } from '../../protocol/index.ts';
 import type { Endpoint, Registration } from '../../transport/types.ts';
-import { refuse } from '../errors.ts';
 import type { Timers } from '../timers.ts';
 import { Allowance } from './allowance.ts';
 import { enrolmentLimits } from './limits.ts';

@@ -1,9 +1,7 @@
 /** The methods `/grove/token/…`: tokens with which new machines join without a typed fingerprint. */
 
 import * as z from 'zod';
-
-import { decodeEnrolmentToken, enrolmentTokenId, hashOfSecret } from '../../protocol/index.ts';
-import { refuse } from '../errors.ts';
+import { decodeEnrolmentToken, enrolmentTokenId, hashOfSecret, refuse } from '../../protocol/index.ts';
 import { method, result } from '../method.ts';
 import type { ListedToken, RefusedMachine } from '../results.ts';
 import { recordAudit } from '../who-asked.ts';

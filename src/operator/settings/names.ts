@@ -1,8 +1,8 @@
 /** Finds the members, groups and levels that an operator named in a request, which may name thousands. */
-import { isFingerprint, memoized, printable } from '../../protocol/index.ts';
+
+import { isFingerprint, memoized, printable, refuse } from '../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../protocol/types.ts';
-import { didYouMean, plainLabel } from '../../text/index.ts';
-import { refuse } from '../errors.ts';
+import { didYouMean, foldCase, plainLabel } from '../../text/index.ts';
 import { findNamed } from '../find-named.ts';
 
 const nameCharactersMax = 64;
@@ -15,12 +15,12 @@ export class Names {
 
   constructor(payload: Pick<Payload, 'members' | 'groups'>) {
     this.#payload = payload;
-    for (const { name } of payload.groups ?? []) this.#groups.set(fold(name), name);
+    for (const { name } of payload.groups ?? []) this.#groups.set(foldCase(name), name);
   }
 
   /** The name of a group that exists, or that `spellGroup` has seen. */
   group(text: string): Result<string, Refusal> {
-    const name = this.#groups.get(fold(text));
+    const name = this.#groups.get(foldCase(text));
     if (name !== undefined) return { ok: true, value: name };
     const group = printable(text, nameCharactersMax);
     const next = didYouMean(group, [...this.#groups.values()]) ?? 'see `group list`';
@@ -29,8 +29,8 @@ export class Names {
 
   /** The name of a group that the request may make: as the grove spells it, or else as given. */
   spellGroup(text: string): string {
-    const name = this.#groups.get(fold(text)) ?? plainLabel(text);
-    this.#groups.set(fold(name), name);
+    const name = this.#groups.get(foldCase(text)) ?? plainLabel(text);
+    this.#groups.set(foldCase(name), name);
     return name;
   }
 
@@ -61,7 +61,7 @@ export class Names {
   /** A group's name or a member's fingerprint. Without a text it is the grove's level, which has no `on`. */
   level(text: string | undefined): Result<{ readonly on?: string }, Refusal> {
     if (text === undefined) return { ok: true, value: {} };
-    const group = this.#groups.get(isFingerprint(text) ? text : fold(text));
+    const group = this.#groups.get(isFingerprint(text) ? text : foldCase(text));
     if (group !== undefined) return { ok: true, value: { on: group } };
     const member = this.member(text);
     if (member.ok) return { ok: true, value: { on: member.value } };
@@ -95,7 +95,3 @@ const indexMembers = memoized((members: Payload['members']) => {
   for (const { fp } of members) exact.set(fp, fp);
   return { all: members.map(({ fp, label }) => ({ fingerprint: fp, label })), exact };
 });
-
-function fold(text: string): string {
-  return plainLabel(text).toLowerCase();
-}

@@ -6,7 +6,7 @@ import type { PeerEntry } from '../types.ts';
 import { parseAddress } from './address.ts';
 import { type Book, type BookRow, isMarkShared, mayAnswer } from './book.ts';
 import { isAdvertisable } from './judge-hints.ts';
-import { parseNamedAddress } from './named-address.ts';
+import { isNamedAddress } from './named-address.ts';
 
 interface PeersView {
   readonly book: Book;
@@ -75,7 +75,7 @@ function entryOf(
   if (lastSeen === null) return null;
   const addresses = tellable(known, listensOnLoopback);
   // g[impl hint.names]
-  const names = isOurs ? own.addresses.filter(isName).slice(0, namesPerPeerMax) : [];
+  const names = isOurs ? own.addresses.filter(isNamedAddress).slice(0, namesPerPeerMax) : [];
   // A node without an address still says how many links it has.
   if (addresses.length + names.length === 0 && !(isOurs && own.says !== undefined)) return null;
   const says = isOurs
@@ -85,10 +85,6 @@ function entryOf(
         ...(row?.metered && { metered: true as const }),
       };
   return { fingerprint, addresses, ...(names.length === 0 ? {} : { names }), last_seen: lastSeen, ...says };
-}
-
-function isName(text: string): boolean {
-  return parseNamedAddress(text) !== null;
 }
 
 // g[impl hint.no-mappings]

@@ -62,3 +62,7 @@ function isHostName(name: string): boolean {
   const areLabels = labels.every((label) => /^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$/.test(label));
   return areLabels && !/^(?:[0-9]+|0x[0-9a-f]*)$/.test(labels.at(-1) ?? '');
 }
+
+export function isNamedAddress(text: string): boolean {
+  return parseNamedAddress(text) !== null;
+}

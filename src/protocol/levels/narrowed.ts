@@ -4,12 +4,9 @@ import type { Payload } from '../types.ts';
 /** The payload without other params. Members that differ only in those are then alike for `likenessIn`. */
 export function withOnly(payload: Payload, names: ReadonlySet<string>): Payload {
   const isKept = ({ name }: { readonly name: string }) => names.has(name);
-  const { params, secrets, values = [], trial } = payload;
+  const { trial } = payload;
   return {
-    ...payload,
-    params: params.filter(isKept),
-    secrets: secrets.filter(isKept),
-    values: values.filter(isKept),
+    ...withParamsOnly(payload, names),
     ...(trial && { trial: { ...trial, set: trial.set.filter(isKept), unset: trial.unset.filter(isKept) } }),
   };
 }

@@ -1,13 +1,13 @@
 /** The methods `/apps/…`, `/grove/map`, `/grove/unmap` and `/grove/mappings`. */
 
 import * as z from 'zod';
-import type { Refused } from '../../../operator/errors.ts';
 import { operationsShownMax } from '../../../operator/limits.ts';
 import { result } from '../../../operator/method.ts';
 import { ownParams } from '../../../operator/own-values.ts';
 import { acceptOptions } from '../../../operator/params.ts';
 import type { Empty } from '../../../operator/results.ts';
 import { paramNameSchema } from '../../../operator/schemas.ts';
+import type { Refused } from '../../../protocol/index.ts';
 import {
   guarded,
   isFollowable,

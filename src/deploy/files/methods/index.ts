@@ -2,13 +2,13 @@
 
 import * as z from 'zod';
 import { namingTheLeader } from '../../../operator/change.ts';
-import type { Refused } from '../../../operator/errors.ts';
 import { wantedVersion } from '../../../operator/grove-view.ts';
 import { uploadPiecesMax } from '../../../operator/limits.ts';
 import { result } from '../../../operator/method.ts';
 import { sha256Schema } from '../../../operator/params.ts';
 import type { Empty } from '../../../operator/results.ts';
 import { passTurn } from '../../../operator/turns.ts';
+import type { Refused } from '../../../protocol/index.ts';
 import { refusalOf } from '../../../protocol/index.ts';
 import { type DeployCaller, method } from '../../method.ts';
 import { basesMax, manifestBytesMax, namedSources, readManifest, topDirectories } from '../../rules.ts';

@@ -4,10 +4,9 @@
  * publishes everything else.
  */
 
-import { type Refused, refuse } from '../../../operator/errors.ts';
 import { wantedVersion } from '../../../operator/grove-view.ts';
 import { passTime } from '../../../operator/turns.ts';
-import { definitionIn, plainValue } from '../../../protocol/index.ts';
+import { definitionIn, plainValue, type Refused, refuse } from '../../../protocol/index.ts';
 import type { Change } from '../../../protocol/types.ts';
 import { releaseTitle } from '../../../text/index.ts';
 import { assignedDefinition } from '../../apps/index.ts';

@@ -1,6 +1,6 @@
 /** Where a deploy or a rollback goes when its operator names no place. Pure. */
 
-import { refuse } from '../../../operator/errors.ts';
+import { refuse } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
 
 /** The one level on which the app is set. An empty value only exempts its members. `whereSet` words none or several levels. */

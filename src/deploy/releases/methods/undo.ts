@@ -7,7 +7,6 @@
  */
 
 import { namingTheLeader } from '../../../operator/change.ts';
-import { type Refused, refuse } from '../../../operator/errors.ts';
 import { wantedVersion } from '../../../operator/grove-view.ts';
 import type { ParsedBy } from '../../../operator/method.ts';
 import { historyOf } from '../../../operator/read-history.ts';
@@ -21,7 +20,9 @@ import {
   parseTimestamp,
   placeKey,
   placeOf,
+  type Refused,
   refusalOf,
+  refuse,
   refuseField,
   refuseWithSteps,
   say,

@@ -1,7 +1,6 @@
 /** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` and `apps resume` travel the same way. */
 
 import { type ChangeOptions, change, namingTheLeader, numbered } from '../../../operator/change.ts';
-import { type Refused, refuse } from '../../../operator/errors.ts';
 import { wantedVersion } from '../../../operator/grove-view.ts';
 import { Names } from '../../../operator/settings/names.ts';
 import type { NamedMember } from '../../../operator/settings/types.ts';
@@ -12,6 +11,8 @@ import {
   guardTable,
   isSameValue,
   type Objections,
+  type Refused,
+  refuse,
 } from '../../../protocol/index.ts';
 import type { Payload, Place, Refusal, Result, RetryScope, Value } from '../../../protocol/types.ts';
 import { didYouMean, naturalOrder } from '../../../text/index.ts';

@@ -1,9 +1,9 @@
 /** What the leader settles before it publishes values: who tries them, and whether one of them has failed before. */
 
 import { type ChangeOptions, namingTheLeader } from '../../../operator/change.ts';
-import type { Refused } from '../../../operator/errors.ts';
 import { bakeSecondsDefault } from '../../../operator/limits.ts';
 import { Names } from '../../../operator/settings/names.ts';
+import type { Refused } from '../../../protocol/index.ts';
 import {
   accepts,
   anotherTrial,

@@ -1,9 +1,8 @@
 /** How a trial stands, the steps that an operator takes, and what other changes say of it. Changes with `try_on` begin one. */
 
 import { namingTheLeader } from '../../../operator/change.ts';
-import { type Refused, refuse } from '../../../operator/errors.ts';
 import { wantedVersion } from '../../../operator/grove-view.ts';
-import { fewOf, guarded, underDisplaced, underTrial } from '../../../protocol/index.ts';
+import { fewOf, guarded, type Refused, refuse, underDisplaced, underTrial } from '../../../protocol/index.ts';
 import type {
   Payload,
   Place,

@@ -6,11 +6,11 @@
  * count too. Otherwise the key could unset a secret and add its member, and the next `undo` would give the secret to that member.
  */
 
-import type { Refused } from '../../../../operator/errors.ts';
 import { wantedVersion } from '../../../../operator/grove-view.ts';
 import { historyOf } from '../../../../operator/read-history.ts';
 import type { HistoryEntry } from '../../../../operator/results.ts';
 import { refuseBelow } from '../../../../operator/roles.ts';
+import type { Refused } from '../../../../protocol/index.ts';
 import {
   describeReaders,
   editedGroups,

@@ -1,11 +1,10 @@
 /** Changes who is in a group. */
 
-import { refuse } from '../../../../operator/errors.ts';
 import { wantedVersion } from '../../../../operator/grove-view.ts';
 import type { ParsedBy } from '../../../../operator/method.ts';
 import { Names } from '../../../../operator/settings/names.ts';
 import { namedMember } from '../../../../operator/settings/views.ts';
-import { groupsOf, refuseField, withAllTried } from '../../../../protocol/index.ts';
+import { groupsOf, refuse, refuseField, withAllTried } from '../../../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';
 import { didYouMeanInstead } from '../../../../text/index.ts';
 import type { DeployCaller } from '../../../method.ts';

@@ -1,10 +1,9 @@
 /** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
 
-import { refuse } from '../../../../operator/errors.ts';
 import { wantedVersion } from '../../../../operator/grove-view.ts';
 import type { ParsedBy } from '../../../../operator/method.ts';
 import { Names } from '../../../../operator/settings/names.ts';
-import { describePlace, guarded, isSealed, placeOf } from '../../../../protocol/index.ts';
+import { describePlace, guarded, isSealed, placeOf, refuse } from '../../../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';
 import type { DeployCaller } from '../../../method.ts';
 import { refuseTried } from '../../../trials/methods/steps.ts';
