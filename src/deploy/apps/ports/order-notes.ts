@@ -1,5 +1,5 @@
 /** The notes of the changes that wait for another app. */
-import { declareNote } from '../../../ports/index.ts';
+import { declareNote, type GroveStore } from '../../../ports/index.ts';
 
 export interface OrderWait {
   readonly app: string;
@@ -17,3 +17,8 @@ export const orderBegunNote = declareNote<readonly { readonly app: string; reado
   'orderBegun',
   [],
 );
+
+/** The first app that this one waits for. */
+export function awaitedApp(store: Pick<GroveStore, 'note'>, app: string): string | undefined {
+  return store.note(orderWaitsNote).find((one) => one.app === app)?.after;
+}

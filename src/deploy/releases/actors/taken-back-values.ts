@@ -1,4 +1,4 @@
-/** On the leader: the plain values that an `undo` or a `revert` has taken back, for the guard `taken-back`. */
+/** On the leader: the plain values that an `undo` or a `revert` has taken back, and the releases that it has unset. */
 
 import { declareNote, type NoteChanges } from '../../../ports/index.ts';
 import {
@@ -43,7 +43,8 @@ export function takenBackAfter(
   const { set = [], secrets = [], unset = [], derivedFrom } = change;
   const replaced = (derivedFrom === 'history' ? [...set, ...secrets, ...unset] : []).flatMap((place) => {
     const value = valueAt(before, place);
-    if (value === undefined || value.kind === 'app' || isSealed(value)) return [];
+    // The release log knows of a release that another one has replaced.
+    if (value === undefined || isSealed(value) || (value.kind === 'app' && !unset.includes(place))) return [];
     return { ...placeOf(place), digest: takenBackDigest(value.value), seq: after.seq };
   });
   const known = store.note(takenBackNote);
