@@ -2,8 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { jobsOf } from '../../src/simulation/program/jobs.ts';
-import { readOptions, UsageError } from '../../src/simulation/program/options.ts';
+import { jobsOf, readOptions, UsageError } from '../../src/simulation/program/options.ts';
 import { scenarios } from '../../src/simulation/scenarios/index.ts';
 import { temporaryDirectory } from '../cli/ctl.ts';
 

@@ -1,4 +1,4 @@
-/** The command line of grove-sim, read and checked. */
+/** The command line of grove-sim, read and checked, and the runs that it asks for. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { dirname, resolve } from 'node:path';
@@ -7,7 +7,7 @@ import { expandHome, readTextFile } from '../../files/index.ts';
 import { errorText, parseAddress } from '../../protocol/index.ts';
 import { onRepeatedOption, withoutCodeFence } from '../../text/index.ts';
 import { type Plan, parsePlan } from '../plan/index.ts';
-import { scenarioNamed, scenarios } from '../scenarios/index.ts';
+import { type Scenario, scenarioNamed, scenarios } from '../scenarios/index.ts';
 import type { Job, JobFiles } from './job.ts';
 
 export interface SimOptions {
@@ -279,4 +279,24 @@ function newFile(path: string): string {
   } catch {
     throw new InvalidArgumentError('Its folder is not there, or may not be written to.');
   }
+}
+
+/** Which runs are made for the options of a command line. */
+export function jobsOf({ job, seeds, everyScenario, growth }: SimOptions): Job[] {
+  if (growth.length > 0)
+    return growth.map((nodes) => ({ ...job, nodes, files: { ...job.files, plot: null } }));
+  const numbers = Array.from({ length: seeds }, (_, index) => index);
+  const inTurn = (scenario: Scenario, index: number): Job => {
+    const nodes = job.nodes ?? scenario.nodesInTurn ?? null;
+    return { ...job, nodes, scenario: scenario.name, seed: job.seed + index };
+  };
+  if (everyScenario) return scenarios.flatMap((scenario) => numbers.map((index) => inTurn(scenario, index)));
+  return numbers.map((index) => {
+    // Without a named scenario each seed plays the next scenario of the library.
+    const turn =
+      seeds > 1 && job.scenario === null && job.plan === null
+        ? scenarios[index % scenarios.length]
+        : undefined;
+    return turn === undefined ? { ...job, seed: job.seed + index } : inTurn(turn, index);
+  });
 }

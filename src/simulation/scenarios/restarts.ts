@@ -1,4 +1,4 @@
-/** Nodes that stop, by a clean shutdown or a crash, and start again. */
+/** Nodes that start together, or that stop, by a clean shutdown or a crash, and start again. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, followers, hour, minute, outage, publishes, second } from './steps.ts';
@@ -42,4 +42,13 @@ export const leaderAwayForAWeek: Scenario = {
       ],
     };
   },
+};
+
+/** Every machine of the grove is switched on within a second, and the leader publishes soon after. */
+export const coldStart: Scenario = {
+  name: 'cold-start',
+  about: 'Every node starts at once, and the leader publishes three times.',
+  nodes: 12,
+  nodesMin: 2,
+  write: () => ({ plan: publishes(0, 3, 5 * second) }),
 };

@@ -1,5 +1,6 @@
-/** A scenario in which the definitions of a signed app meet faults and changes of leaders. */
+/** Scenarios in which the definitions of a signed app meet faults and changes of leaders. */
 import type { Action, Instruction } from '../plan/index.ts';
+import { storeDamages } from '../world/damaged-store.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import { signedParam, signedValue } from '../world/simulated-signers.ts';
 import { someInstructions, someSuccession } from './everything.ts';
@@ -64,3 +65,25 @@ function assigning(random: SeededRandom, title: string): Extract<Instruction, { 
   const values = random.chance(0.5) ? [{ name: 'motd', value: `${random.uint32()}` }] : [];
   return { do: 'settings', set: [{ name: signedParam, value: signedValue(title) }, ...values] };
 }
+
+/** A scenario in which members lose their databases, in whole or in part, among the faults of the signed apps' scenario. */
+export const damagedStores: Scenario = {
+  name: 'damaged-stores',
+  about:
+    'Members find their databases gone, older or without a table, while signed apps change among faults and changes of leaders: for thousands of seeds.',
+  nodes: 3,
+  nodesMin: 3,
+  write: (random, nodes) => {
+    const script = signedApps.write(random, nodes);
+    const damages = Array.from({ length: 1 + random.below(3) }, () => {
+      const [node, time] = [1 + random.below(nodes - 1), random.between(2 * second, 12 * second)];
+      const how = random.pick([...storeDamages, 'gone', 'gone', 'gone', 'fell-back', 'fell-back'] as const);
+      return [
+        ...at(random.between(0, time), { do: 'backup', node }),
+        ...at(time, { do: 'damage-store', node, how }),
+        ...at(time + random.between(100, 3 * second), { do: 'start', node }),
+      ];
+    });
+    return { ...script, plan: [...script.plan, ...damages.flat()] };
+  },
+};

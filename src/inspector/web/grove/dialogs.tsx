@@ -1,9 +1,9 @@
 /** Shows the open dialog by its kind. The page loads this module when the first one is opened. */
 
 import { RollbackDialog } from '../fleet/rollback-dialog.tsx';
-import { DiagnoseDialog, RestartDialog } from '../fleet/site-dialogs.tsx';
+import { DiagnoseDialog, RestartDialog, RetryDialog } from '../fleet/site-dialogs.tsx';
+import { UndoDialog } from '../history/going-back.tsx';
 import { RevertDialog } from '../history/revert-dialog.tsx';
-import { UndoDialog } from '../history/undo-dialog.tsx';
 import { AddMachinesDialog } from '../members/add-machines.tsx';
 import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from '../members/dialogs-members.tsx';
 import { GroupsDialog } from '../members/groups-dialog.tsx';
@@ -13,7 +13,6 @@ import { JoinDialog } from '../node/dialog-join.tsx';
 import { SuccessionDialogs } from '../node/dialogs-succession.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
-import { RetryDialog } from './retry-dialog.tsx';
 
 // w[impl view.dangerous]
 export function Dialogs() {

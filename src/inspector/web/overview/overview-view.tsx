@@ -4,6 +4,8 @@ import { untoldProblems } from '../../../text/index.ts';
 import type { GroveStanding } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { nameOf, serverQuery, standingQuery } from '../data/node.ts';
+import { query } from '../data/query.ts';
+import { AppReleases, hasReleases } from '../fleet/releases.tsx';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
@@ -11,7 +13,6 @@ import { Opens } from '../parts/opens.tsx';
 import { Ago } from '../parts/time.tsx';
 import { Outside } from './outside.tsx';
 import { Advices, Problems } from './problems.tsx';
-import { RunningApps } from './running-apps.tsx';
 import { Standing } from './standing.tsx';
 
 export function OverviewView() {
@@ -133,6 +134,34 @@ function Recent({ standing: { recent } }: { readonly standing: GroveStanding }) 
           </li>
         ))}
       </ol>
+    </section>
+  );
+}
+
+const appsMax = 25;
+
+/** The overview's list of the signed apps, with the release that each member runs. */
+function RunningApps() {
+  const reading = query('/grove/apps', { limit: appsMax, members_limit: 0 }).value;
+  if (!reading.value?.apps.some(hasReleases)) return null;
+  return (
+    <section class="card" aria-labelledby="running-title">
+      <header class="card-head">
+        <h2 id="running-title">Releases</h2>
+        <a href={addressOf('apps')}>All apps ({reading.value.apps_count})</a>
+      </header>
+      <Loaded of={reading} what="the apps">
+        {({ apps }) => (
+          <ul class="running-apps">
+            {apps.filter(hasReleases).map((app) => (
+              <li key={app.app}>
+                <a href={addressOf('apps', { options: { open: app.app } })}>{app.app}</a>
+                <AppReleases app={app} />
+              </li>
+            ))}
+          </ul>
+        )}
+      </Loaded>
     </section>
   );
 }

@@ -2,18 +2,11 @@
 import type { ComponentType } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-interface LazyProps<Props> {
-  readonly load: () => Promise<ComponentType<Props>>;
-  readonly props?: Props;
-}
-
 /** What was loaded once is shown at once the next time. */
-const loaded = new WeakMap<object, unknown>();
+const loaded = new WeakMap<object, ComponentType>();
 
-export function Lazy<Props extends object>({ load, props }: LazyProps<Props>) {
-  const [Loaded, setLoaded] = useState<ComponentType<Props> | null>(
-    () => (loaded.get(load) as ComponentType<Props> | undefined) ?? null,
-  );
+export function Lazy({ load }: { readonly load: () => Promise<ComponentType> }) {
+  const [Loaded, setLoaded] = useState(() => loaded.get(load) ?? null);
   const [failed, setFailed] = useState(false);
   useEffect(() => {
     load().then(
@@ -30,5 +23,5 @@ export function Lazy<Props extends object>({ load, props }: LazyProps<Props>) {
         This part of the page did not load. Is the node still running? Reload the page.
       </p>
     );
-  return Loaded === null ? <p class="empty lazy">Loading…</p> : <Loaded {...(props as Props)} />;
+  return Loaded === null ? <p class="empty lazy">Loading…</p> : <Loaded />;
 }
