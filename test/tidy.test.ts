@@ -10,6 +10,7 @@ import {
   checkOperatorEvents,
   checkProblemCodes,
 } from './tidy/documents.ts';
+import { checkFeatureOrder } from './tidy/features.ts';
 import { checkGlobals } from './tidy/globals.ts';
 import { checkGuarantees } from './tidy/guarantees.ts';
 import { checkImports } from './tidy/layers.ts';
@@ -44,6 +45,7 @@ describe('the project', () => {
 
   it.each([
     ['imports one way between its layers, and packages only where they belong', checkImports],
+    ['imports one way between the features of deploying', checkFeatureOrder],
     ['has no files that import each other', checkCircles],
     ['defines each exported name of the node and the daemon once', checkExportedNames],
     ['gives programs their values without deploying', checkWatchers],
@@ -186,6 +188,28 @@ describe('the check of imports', () => {
       "import { setup } from 'xstate';",
     ].join('\n');
     expect(checkImports(treeOf({ 'actors/a.ts': text }))).toEqual([]);
+  });
+});
+
+describe('the check of features', () => {
+  const findingsOf = (path: string, text: string) =>
+    checkFeatureOrder(treeOf({ [`src/deploy/${path}`]: text }));
+
+  it.each([
+    ['a later feature', 'apps/actors/a.ts', "import { b } from '../../trials/actors/b.ts';"],
+    ['a type of a later feature', 'files/rules/a.ts', "import type { B } from '../../apps/rules/b.ts';"],
+    ['the methods of its own feature', 'trials/actors/a.ts', "import { b } from '../methods/b.ts';"],
+    ['the rules of all features', 'releases/rules/a.ts', "import { b } from '../../rules.ts';"],
+    ['a later feature among the gathered ports', 'ports.ts', "export type * from './trials/ports/b.ts';"],
+    ['a value in a shared file', 'actors/resources.ts', "import { b } from '../apps/actors/b.ts';"],
+    ['a feature without a place in the order', 'other/rules/a.ts', ''],
+  ])('finds %s', (_title, path, text) => {
+    expect(findingsOf(path, text)).toHaveLength(1);
+  });
+
+  it('lets an earlier feature pass, and any feature in methods', () => {
+    expect(findingsOf('trials/actors/a.ts', "import { b } from '../../apps/actors/b.ts';")).toEqual([]);
+    expect(findingsOf('files/methods/a.ts', "import { b } from '../../releases/words/b.ts';")).toEqual([]);
   });
 });
 

@@ -11,4 +11,3 @@ export type * from './apps/ports/signed-apps.ts';
 export type * from './files/ports/block-store.ts';
 export type * from './files/ports/source-uploads.ts';
 export type * from './ports/deploy-store.ts';
-export type * from './releases/ports/release-store.ts';

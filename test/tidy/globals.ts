@@ -29,7 +29,7 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
   // Runs in a command or a program, and never among the actors.
-  'src/deploy/rollouts/wait/': ['clock', 'timers'],
+  'src/deploy/rollouts/methods/wait/': ['clock', 'timers'],
   'src/deploy/apps/host/': ['timers'],
   'src/deploy/run/host/': ['timers'],
   'src/deploy/apps/definitions/': ['timers'],

@@ -4,7 +4,7 @@
  * A value behind a freeze fails every run: its members are there, and nothing publishes it when the freeze ends.
  */
 
-import { leftOutFailure } from '../../deploy/rollouts/wait/wait-failures.ts';
+import { leftOutFailure } from '../../deploy/rollouts/methods/wait/wait-failures.ts';
 import type { PlannedRequest } from '../../settings/index.ts';
 import type { PublishedAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';

@@ -1,6 +1,7 @@
 /** Holds back the first values of a program that has crashed in a trial. */
 
-import { setbacksMax, watchedWave } from '../../deploy/rules.ts';
+import { setbacksMax } from '../../deploy/apps/rules/index.ts';
+import { watchedWave } from '../../deploy/rules.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import type { DeploySystem } from '../../deploy/system.ts';
 import { trialName } from '../../deploy/trials/actors/trial-state.ts';

@@ -1,6 +1,7 @@
 /** Everything outside the actors of a node that deploys. */
 import type { GrovePorts } from '../../../actors/grove-ports.ts';
 import type { SecretBox } from '../../ports/index.ts';
+import type { Compressor } from '../files/rules/packed-object.ts';
 import type {
   AppActions,
   AppChanges,
@@ -9,7 +10,6 @@ import type {
   DeployStore,
   HookRunner,
 } from '../ports.ts';
-import type { Compressor } from '../rules.ts';
 
 export interface DeployPorts extends GrovePorts {
   readonly store: DeployStore;

@@ -1,7 +1,5 @@
 /** Runs local apps: their commands, rendered files, signals, restarts and secrets. */
 
-export { namedZone, systemTimeZone } from '../windows/time-zones.ts';
-export * from '../windows/window-problems.ts';
 export type { ClosableChanges } from './changes/app-changes.ts';
 export { modeInSeal } from './changes/contents.ts';
 export * from './definitions/app-signers.ts';
@@ -33,6 +31,7 @@ export {
   templateFileDoubts,
   templateNameNotes,
 } from './definitions/template-files.ts';
+export * from './definitions/window-problems.ts';
 export { type Failed, failed } from './host/action-failure.ts';
 export { createAppActions } from './host/app-actions.ts';
 export { withoutLinks } from './host/copies-directory.ts';
@@ -47,4 +46,5 @@ export { comparedTexts, isShutOff, readMadeFrom } from './host/render-file.ts';
 export { isOpen, ownFiles, type TargetFiles, type WantedFile } from './host/replace-file.ts';
 export { pathsOf, sharesAmong, waitForShares } from './host/shares.ts';
 export { systemCalls } from './host/system-calls.ts';
+export { namedZone, systemTimeZone } from './host/time-zones.ts';
 export { watchFiles } from './host/watch-files.ts';

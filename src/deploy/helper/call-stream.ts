@@ -8,8 +8,8 @@ import type { Duplex } from 'node:stream';
 import * as z from 'zod';
 import { isHex, jsonValuesMax, parseStrictJson } from '../../protocol/index.ts';
 import { appValuesBytesMax } from '../apps/rules/index.ts';
+import { manifestBytesMax } from '../files/rules/manifest.ts';
 import type { ReadObject, RunningTask } from '../ports.ts';
-import { manifestBytesMax } from '../rules.ts';
 import { type Answer, type Hear, refuseCall } from './calls.ts';
 
 /** Bounds a single line, and the sum of a stream's open calls. A change has each value three times: as present, old and new. */

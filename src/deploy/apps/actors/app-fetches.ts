@@ -12,8 +12,8 @@ import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { type FetchTrouble, fetchTroubleOf } from '../../files/actors/fetch-progress.ts';
 import type { NodeSources } from '../../files/actors/node-sources.ts';
 import type { SourceTarget } from '../../files/actors/placing.ts';
+import type { ObjectRef } from '../../files/rules/manifest.ts';
 import type { AppRow, Assignment } from '../../ports.ts';
-import type { ObjectRef } from '../../rules.ts';
 import { pathMatcher } from '../patterns/index.ts';
 import {
   type AppDefinition,

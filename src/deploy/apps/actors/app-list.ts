@@ -14,7 +14,6 @@ import {
   reasonBytesMax,
 } from '../../../protocol/index.ts';
 import type { AppRow, AppStore, Assignment, ListingRow } from '../../ports.ts';
-import type { AppWindow } from '../../windows/actors/app-windows.ts';
 import {
   type AppStatus,
   appStatus,
@@ -25,6 +24,7 @@ import {
   recentFailures,
   runningDefinition,
 } from '../rules/index.ts';
+import type { AppWindow } from './app-windows.ts';
 import type { LiveApps } from './live-apps.ts';
 
 interface Findings {

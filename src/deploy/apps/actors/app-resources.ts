@@ -7,17 +7,17 @@ import type { DiagnosisOutcome } from '../../../protocol/wire/diagnosis.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { NodeSources } from '../../files/actors/node-sources.ts';
 import type { ChangeOutcome } from '../../ports.ts';
-import { Bystanders } from '../../trials/actors/bystanders.ts';
-import { HealthWatch } from '../../trials/actors/health-watch.ts';
-import { AppWindows } from '../../windows/actors/app-windows.ts';
 import type { AppAsk, AppFailure } from '../rules/index.ts';
 import { AppFetches } from './app-fetches.ts';
+import { AppWindows } from './app-windows.ts';
 import { ChangePace } from './change-pace.ts';
 import { FileWatch } from './file-watch.ts';
 import { HealthRecords } from './health-records.ts';
 import { LinkProbes } from './link-probes.ts';
 import type { RefusedFile } from './live-apps.ts';
 import { ServiceLogs } from './service-logs.ts';
+import { Bystanders } from './trial/bystanders.ts';
+import { HealthWatch } from './trial/health-watch.ts';
 
 export interface KeptAsk {
   readonly ask: AppAsk;

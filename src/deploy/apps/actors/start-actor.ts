@@ -5,7 +5,6 @@ import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow, AppStore, OperationRow } from '../../ports.ts';
-import { recoverUntried } from '../../trials/actors/upgraded-in-trial.ts';
 import type { RecordDone, StartInput, StartRecorded, StartWork } from '../machine/worker-context.ts';
 import { afterNodeStart, isAwaited, needsPrepare, type PhaseChange } from '../rules/index.ts';
 import { stampOf, storedApp } from './app-values.ts';
@@ -13,6 +12,7 @@ import { assignmentOf } from './assigned-change.ts';
 import { runKindOf } from './operation-actor.ts';
 import { rolledBack } from './operator-events.ts';
 import { proposeStep } from './phase-writer.ts';
+import { recoverUntried } from './trial/upgraded-in-trial.ts';
 
 export function recordStartActor({
   ports,

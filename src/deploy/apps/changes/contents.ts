@@ -1,7 +1,7 @@
 /** Compares contents, whether they are bytes in memory or the hashes of blocks. */
 
+import { blockBytes } from '../../files/rules/manifest.ts';
 import type { AppContent, FileRights } from '../../ports.ts';
-import { blockBytes } from '../../rules.ts';
 import { contentDigest } from '../rules/index.ts';
 
 export function hasSameBytes(one: AppContent, other: AppContent): boolean {

@@ -1,7 +1,7 @@
 /** The checks of `owner` that need a source's list of files. The others are in `helper/trusted-paths.ts`. */
 
+import type { Manifest } from '../../files/rules/manifest.ts';
 import type { ChangeFailure, ChangeRequest } from '../../ports.ts';
-import type { Manifest } from '../../rules.ts';
 import {
   type AppRender,
   chownPrepare,

@@ -7,8 +7,8 @@
  */
 
 import { printable } from '../../../protocol/index.ts';
+import { blocksOfSource } from '../../files/rules/manifest.ts';
 import type { HookEnd, StagedCopy } from '../../ports.ts';
-import { blocksOfSource } from '../../rules.ts';
 import {
   contentDigest,
   findPackage,

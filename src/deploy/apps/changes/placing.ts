@@ -1,6 +1,7 @@
 /** Writes, deletes and restores the files of a change, and notes each in the ledger. When a step returns, its work is on the disk. */
 
 import { withFile } from '../../../protocol/index.ts';
+import { blocksOfFile } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,
   ChangeFailure,
@@ -8,7 +9,6 @@ import type {
   EarlierFile,
   RenderResult,
 } from '../../ports.ts';
-import { blocksOfFile } from '../../rules.ts';
 import { isDirectoryTarget } from '../rules/index.ts';
 import { linkOf } from './contents.ts';
 import { type Drafted, isWritten } from './drafts.ts';

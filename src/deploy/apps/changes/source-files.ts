@@ -1,6 +1,7 @@
 /** Turns the sources of a definition into single files, which a change then places, undoes and compares like rendered ones. */
 
 import { type SomeFiles, withFile } from '../../../protocol/index.ts';
+import { blocksOfFile } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,
   ChangeFailure,
@@ -9,7 +10,6 @@ import type {
   FileComparison,
   FileOwner,
 } from '../../ports.ts';
-import { blocksOfFile } from '../../rules.ts';
 import { pathMatcher } from '../patterns/index.ts';
 import {
   type AppRender,

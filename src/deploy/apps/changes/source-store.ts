@@ -5,6 +5,7 @@
  * asks for objects that it can verify. All that a change and its undo need is stored and flushed before the first file is replaced.
  */
 
+import { blocksOfFile, type Manifest, type ObjectRef, readManifest } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,
   ChangeFailure,
@@ -13,7 +14,6 @@ import type {
   JournalEntry,
   StagedCopy,
 } from '../../ports.ts';
-import { blocksOfFile, type Manifest, type ObjectRef, readManifest } from '../../rules.ts';
 import { contentDigest, neededSources, pinnedSource, tryLaterExitCode } from '../rules/index.ts';
 import { type Ending, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
 

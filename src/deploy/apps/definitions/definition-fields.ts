@@ -11,7 +11,8 @@ import {
   utf8Length,
 } from '../../../protocol/index.ts';
 import { showingValue, withHint } from '../../../text/index.ts';
-import { readSourcePin, sourcePathProblem } from '../../rules.ts';
+import { sourcePathProblem } from '../../files/rules/manifest.ts';
+import { readSourcePin } from '../../files/rules/source-pins.ts';
 import { pathMatcher, pathPatternProblem } from '../patterns/index.ts';
 import type { AppConfirm, AppRender, AppRestartAction, AppSignalName } from '../rules/app-types.ts';
 import {

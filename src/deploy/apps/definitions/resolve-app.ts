@@ -1,13 +1,13 @@
 /** What one definition makes of one member's values, by the rules that the member itself applies, and what is wrong with the result. */
 import { isSealed, memberLabelName, memoized, secretMark, utf8Length } from '../../../protocol/index.ts';
 import type { SealedValue, Value } from '../../../protocol/types.ts';
-import { windowProblems } from '../../windows/window-problems.ts';
 import type { AppDefinition, AppParam, AppValues } from '../rules/app-types.ts';
 import { type AppProblem, boundValueProblem, commandsOf, hookValuesBytesMax } from '../rules/index.ts';
 import { fillHttpAddress } from './http-address.ts';
 import { fillTemplate } from './template.ts';
 import { switchDoubt } from './template-doubts.ts';
 import { readTemplate } from './template-syntax.ts';
+import { windowProblems } from './window-problems.ts';
 
 interface ResolvedParam {
   readonly name: string;

@@ -7,7 +7,7 @@ import { fileReason, readTextFile } from '../../../files/index.ts';
 import { isName, paramOfApp, type Result, type SignedApp, sourceAdvice } from '../../../protocol/index.ts';
 import { hasKeyMaterial, withoutCodeFence } from '../../../text/index.ts';
 import { describeProblems } from '../../../text/yaml/index.ts';
-import { pinOfSource, type SourcePin } from '../../rules.ts';
+import { pinOfSource, type SourcePin } from '../../files/rules/source-pins.ts';
 import type { Environment } from '../host/scrubbed-environment.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../rules/index.ts';
 import { writtenListProblem } from './app-signers.ts';

@@ -12,6 +12,7 @@ import { mkdir, open, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { flushNames, hashOf, orElse, replaceFileDurably } from '../../../files/index.ts';
+import { blockBytes, blocksOfFile, type ObjectRef } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,
   AppContent,
@@ -24,7 +25,6 @@ import type {
   RenderResult,
   StagedCopy,
 } from '../../ports.ts';
-import { blockBytes, blocksOfFile, type ObjectRef } from '../../rules.ts';
 import { differenceOfCopy } from '../changes/contents.ts';
 import { commandPaths } from '../definitions/command-paths.ts';
 import { debianArchitecture, someFileOf } from '../rules/index.ts';

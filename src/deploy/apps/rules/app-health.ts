@@ -158,3 +158,14 @@ function withVerdict(record: HealthRecord, verdict: HealthVerdict, nowMs: number
   const { awaitsRecovery: _, ...rest } = record;
   return record.verdict === verdict ? record : { ...rest, verdict, sinceMs: nowMs };
 }
+
+/** One setback may be a busy machine or a power cut. So many fail the trial. */
+export const setbacksMax = 3;
+const setbackSpanMsMin = 5_000;
+const setbackSpanMsMax = 60_000;
+
+// g[impl trial.retried]
+/** Failed retries within this span count as one setback: the back-off starts at a second, far shorter than a package mirror's outage. */
+export function setbackSpanMs(bakeMs: number): number {
+  return Math.min(setbackSpanMsMax, Math.max(setbackSpanMsMin, bakeMs / 10));
+}

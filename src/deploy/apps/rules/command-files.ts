@@ -1,5 +1,5 @@
 /** The files that a command runs, as far as its words tell, and whether the definition gives one of them to another user. */
-import type { Manifest } from '../../rules.ts';
+import type { Manifest } from '../../files/rules/manifest.ts';
 import { commandsOf, type FieldPath } from './app-fields.ts';
 import { hookTimeoutMsDefault, migrateTimeoutMsDefault } from './app-limits.ts';
 import { isDirectoryTarget } from './app-sources.ts';

@@ -1,9 +1,5 @@
 /** The rules of apps as pure functions and types. They load in the daemon, in a browser and in the simulation. */
 
-export * from '../../windows/rules/read-hours.ts';
-export * from '../../windows/rules/window-gate.ts';
-export * from '../../windows/rules/window-hours.ts';
-export * from '../../windows/rules/zone-rules.ts';
 export * from './app-decisions.ts';
 export * from './app-fields.ts';
 export * from './app-health.ts';
@@ -33,3 +29,7 @@ export * from './packages.ts';
 export * from './repositories.ts';
 export * from './shared-targets.ts';
 export * from './state-fields.ts';
+export * from './windows/read-hours.ts';
+export * from './windows/window-gate.ts';
+export * from './windows/window-hours.ts';
+export * from './windows/zone-rules.ts';

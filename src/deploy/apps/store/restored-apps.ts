@@ -10,16 +10,19 @@ import type { RejoinRoute } from '../../../ports/store-care.ts';
 import { confirmedVersion, isLater } from '../../../protocol/index.ts';
 import type { RecoveryState } from '../../../store/healing/recovery-state.ts';
 import { holdApps } from '../../../store/healing/restore-state.ts';
-import type { DeployNodeStore } from '../../store/index.ts';
+import type { NodeStore } from '../../../store/node-store.ts';
+import type { DeployTables } from '../../ports.ts';
 import { lostAppsNote, type RecordedApp, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import { restoredAtNote, restoredMark, restoreNote } from '../ports/restore-notes.ts';
 import { afterRestore, isRunFor } from '../rules/index.ts';
 import { restoreApps, unconfirmedIn } from './heal-apps.ts';
 import { appsIn, recordedApps } from './recorded-apps.ts';
 
+type Store = NodeStore & DeployTables;
+
 // i[impl restore.apps]
 /** Returns the apps that run once after the start. `at`: RFC 3339 UTC. */
-export function markAppsRestored(store: DeployNodeStore, at: string): readonly string[] {
+export function markAppsRestored(store: Store, at: string): readonly string[] {
   const seq = store.inForce()?.payload.seq ?? 0;
   store.keepNotes(restoredAtNote.of(at), restoreNote.of({ at, seq }));
   const rows = store.apps.apps();
@@ -35,7 +38,7 @@ export function markAppsRestored(store: DeployNodeStore, at: string): readonly s
 
 // g[impl restore.copied]
 /** Unlike a restore, this makes no app run, because the node may only have moved. */
-export function markAppsCopied(store: DeployNodeStore, at: string, seq: number): void {
+export function markAppsCopied(store: Store, at: string, seq: number): void {
   const copiedApps = store.apps.apps().map(({ definition }) => definition.name);
   store.keepNotes(restoreNote.of({ at, seq, copiedApps }));
   // The owner in the seal of a file with secrets may be that of another machine.
@@ -47,7 +50,7 @@ export function markAppsCopied(store: DeployNodeStore, at: string, seq: number):
 
 // g[impl window.restored-in-place]
 /** Follows `markAppsRestored`. `recoveryState`: of the same node, just before the restore. Returns the apps that are ahead of the backup. */
-export function keepWhatRan(store: DeployNodeStore, recoveryState: RecoveryState): readonly string[] {
+export function keepWhatRan(store: Store, recoveryState: RecoveryState): readonly string[] {
   const restore = store.note(restoreNote);
   const lostApps = store.note(lostAppsNote);
   if (restore == null || !('way' in recoveryState) || !canCatchUp(store, recoveryState.way)) return [];
@@ -79,7 +82,7 @@ export function keepWhatRan(store: DeployNodeStore, recoveryState: RecoveryState
 }
 
 /** Catching up needs a peer to send the recorded version, and a recovery file at least as recent as the backup. */
-function canCatchUp(store: DeployNodeStore, way: RejoinRoute): boolean {
+function canCatchUp(store: Store, way: RejoinRoute): boolean {
   const inForce = store.inForce();
   return (
     inForce?.payload.grove_id === way.groveId &&

@@ -5,19 +5,11 @@
 
 import { declareNote } from '../../../ports/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
-import {
-  type AppSource,
-  BaseFinder,
-  basesBetween,
-  blocksOfSource,
-  type HeldSource,
-  type Manifest,
-  type ObjectRef,
-  predecessorOf,
-  readManifest,
-  type Sketch,
-  withUses,
-} from '../../rules.ts';
+import { BaseFinder, type Sketch } from '../rules/block-sketch.ts';
+import { basesBetween, predecessorOf } from '../rules/delta-bases.ts';
+import { type HeldSource, withUses } from '../rules/held-sources.ts';
+import { blocksOfSource, type Manifest, type ObjectRef, readManifest } from '../rules/manifest.ts';
+import type { AppSource } from '../rules/source-pins.ts';
 import type { Holding } from './holding.ts';
 import type { NodeSources } from './node-sources.ts';
 

@@ -5,8 +5,8 @@ import { type Notices, noticesOf } from '../../../../actors/notice-board.ts';
 import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { isHub } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
-import { type AppSource, namedSources, namedSourcesMax } from '../../rules.ts';
 import type { SourcesLacking } from '../machine/file-events.ts';
+import { type AppSource, namedSources, namedSourcesMax } from '../rules/source-pins.ts';
 import { collectBlocks, leadsOrStandsBy } from './block-room.ts';
 
 type KeeperNeeds = Needs<

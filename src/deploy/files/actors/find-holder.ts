@@ -12,9 +12,9 @@ import type { FetchStranded } from '../../../../machines/dial/dial-events.ts';
 import { dialLoopName, sendFrom } from '../../../../machines/index.ts';
 import { nextHopOf } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
-import { type FileAnswer, relayHopsMax, relayMark } from '../../rules.ts';
 import type { FetchInput, PeerInput, RestInput, SeekInput } from '../machine/fetch-machine.ts';
 import type { FetchEvent } from '../machine/file-events.ts';
+import { type FileAnswer, relayHopsMax, relayMark } from '../rules/file-frames.ts';
 import type { Question } from './file-links.ts';
 import type { Holding } from './holding.ts';
 

@@ -13,8 +13,9 @@ import type {
   SourceUploads,
   UploadPage,
   UploadPiece,
-} from '../../ports.ts';
-import { type ObjectRef, unpackObject } from '../../rules.ts';
+} from '../ports/source-uploads.ts';
+import type { ObjectRef } from '../rules/manifest.ts';
+import { unpackObject } from '../rules/packed-object.ts';
 import { missingRoom } from './block-room.ts';
 import type { Holding } from './holding.ts';
 

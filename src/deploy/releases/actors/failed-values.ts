@@ -25,9 +25,10 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload, Value } from '../../../protocol/types.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
-import { blamesAny, isSameFailure, mayFollow, reportsWithTroubles, troublesOf } from '../../rules.ts';
+import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
+import { blamesAny, reportsWithTroubles, troublesOf } from '../../rollouts/rules/app-troubles.ts';
 import { digestIn } from '../../trials/actors/trial-memory.ts';
-import type { DigestedValue } from '../../trials/rules/trial-notes.ts';
+import { type DigestedValue, isSameFailure } from '../../trials/rules/trial-notes.ts';
 
 /** A value that had failed, outside a trial, when a version replaced it. */
 export type FailedInForce = DigestedValue & {

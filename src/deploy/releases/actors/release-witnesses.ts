@@ -2,7 +2,9 @@
 
 import { type KnownReport, listedApp, listedAppsOf, type Payload } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
-import { emptyReleaseLog, oldestOpenSeq, troublesOf, type Witness, witnessOf } from '../../rules.ts';
+import { troublesOf } from '../../rollouts/rules/app-troubles.ts';
+import { type Witness, witnessOf } from '../../rollouts/rules/definition-outcome.ts';
+import { emptyReleaseLog, oldestOpenSeq } from '../rules/release-log.ts';
 import { reportedDefinitions } from './reported-definitions.ts';
 
 export interface ReportSources {

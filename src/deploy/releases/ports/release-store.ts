@@ -1,5 +1,5 @@
 /** Stores the leader's release log. */
-import type { ReleaseLog } from '../../rules.ts';
+import type { ReleaseLog } from '../rules/release-log.ts';
 
 export interface ReleaseLogProgress {
   /** The last version that the log has taken in. */

@@ -10,6 +10,7 @@
  * What must always hold: silence, waiting and trials never take a release off the list.
  */
 import { groupedBy, shortDigest } from '../../../protocol/index.ts';
+import type { Witness } from '../../rollouts/rules/definition-outcome.ts';
 
 /** Why a rollback does not take a release. */
 export type PassedOver = 'failed' | 'never-ran' | 'unpromoted' | 'taken-back';
@@ -45,20 +46,6 @@ interface Outcomes {
   readonly isUnclear?: boolean | undefined;
   /** The newest release to which failing members went back, and whether all of those report it unhealthy. */
   readonly fallback?: { readonly digest: string; readonly isUnhealthy: boolean } | undefined;
-}
-
-/** What a member's last report says about one app. Releases are named by their short digests. */
-export interface Witness {
-  readonly runs?: string | undefined;
-  readonly failedWith?: string | undefined;
-  readonly awaits?: string | undefined;
-  /** The earlier release that is in place after the failure. */
-  readonly backOn?: string | undefined;
-  readonly isUnhealthy?: boolean;
-  /** The version whose values the app runs. */
-  readonly seq?: number | null;
-  /** The report cannot tell, because it had no room for the app, or the app is held. */
-  readonly isUnclear?: boolean;
 }
 
 type PlaceMember = Witness & { readonly label: string };

@@ -4,8 +4,8 @@ import type { DamageReport } from '../../../store/damage.ts';
 import type { SqlConnection } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import { type Declared, reads, write } from '../../../store/write-needs.ts';
-import { type ReleaseLog, recordedEntries } from '../../rules.ts';
 import type { ReleaseLogProgress, ReleaseLogStep, ReleaseStore } from '../ports/release-store.ts';
+import { type ReleaseLog, recordedEntries } from '../rules/release-log.ts';
 
 /** `put` and `clear` are part of the caller's transaction. */
 export interface ReleasesTable extends Declared<ReleaseStore> {

@@ -8,7 +8,8 @@ import type { supervisorMachine } from '../../../../machines/supervisor/supervis
 import type { Clock } from '../../../ports/index.ts';
 import { ByFingerprint, detailFields, type SavedRow } from '../../../protocol/index.ts';
 import type { DeployResources } from '../../actors/resources.ts';
-import { type GroveVerdicts, judgeGrove, type MemberEvidence } from '../../rules.ts';
+import { type GroveVerdicts, judgeGrove } from '../rules/grove-verdicts.ts';
+import type { MemberEvidence } from '../rules/member-status.ts';
 
 export type JudgingNode = { readonly cache: PayloadCache } & {
   readonly reporter: DeployResources['reporter'];

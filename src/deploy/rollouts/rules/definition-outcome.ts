@@ -2,8 +2,21 @@
 import { isBeforeChange, meaningOf, paramOfApp, shortDigest } from '../../../protocol/index.ts';
 import type { ListedApp } from '../../../protocol/reports/report-apps.ts';
 import type { AppTrouble } from '../../../protocol/reports/report-details.ts';
-import type { Witness } from '../../releases/rules/scope-releases.ts';
 import { blamesAny } from './app-troubles.ts';
+
+/** What a member's last report says about one app. Releases are named by their short digests. */
+export interface Witness {
+  readonly runs?: string | undefined;
+  readonly failedWith?: string | undefined;
+  readonly awaits?: string | undefined;
+  /** The earlier release that is in place after the failure. */
+  readonly backOn?: string | undefined;
+  readonly isUnhealthy?: boolean;
+  /** The version whose values the app runs. */
+  readonly seq?: number | null;
+  /** The report cannot tell, because it had no room for the app, or the app is held. */
+  readonly isUnclear?: boolean;
+}
 
 interface DefinitionOutcome {
   /** The member has refused the definition, or has failed with it. */

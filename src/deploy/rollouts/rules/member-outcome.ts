@@ -22,9 +22,9 @@ import {
   type TriedApps,
 } from '../../../protocol/index.ts';
 import type { Payload, ReportFacts, VersionId } from '../../../protocol/types.ts';
-import { mayFollow } from '../../windows/rules/window-waits.ts';
+import { isWait, mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import { appObstacle, cannotRunAny, isAppObstacle } from './app-readiness.ts';
-import { blamesAny, isWait, type Outcome, outcomeOfApps, troublesOf, troublesWith } from './app-troubles.ts';
+import { blamesAny, type Outcome, outcomeOfApps, troublesOf, troublesWith } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { isRestartSkipped, mayHaveApp } from './member-requests.ts';
 import type { Said } from './member-status.ts';

@@ -12,7 +12,8 @@
 import { type AppTrouble, meaningOf } from '../../../protocol/index.ts';
 import { finalExitCode } from '../../apps/rules/app-outcomes.ts';
 import { isTemporary } from '../../apps/rules/app-phase.ts';
-import { isStalledBeforeProbation, type Outcome } from './app-troubles.ts';
+import { isStalledBeforeProbation } from '../../apps/rules/index.ts';
+import type { Outcome } from './app-troubles.ts';
 import type { ChangeProgress } from './change-progress.ts';
 import { answerWithinMs } from './member-status.ts';
 

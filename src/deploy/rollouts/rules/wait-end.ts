@@ -4,8 +4,12 @@
  * It runs in the client, which alone knows the time waited and the options. So it reads only what every leader answers, and takes
  * the states of members as text, because a newer leader may know others.
  */
-import type { TrialMember } from '../../trials/rules/judge-canary.ts';
-import { appsAwaitingWindow, type WindowWait, windowWaits } from '../../windows/rules/window-waits.ts';
+import {
+  appsAwaitingWindow,
+  type WaitingMember,
+  type WindowWait,
+  windowWaits,
+} from '../../apps/rules/windows/window-waits.ts';
 import { type ChangeProgress, prospectOf } from './change-progress.ts';
 import { holdsUpWait } from './member-status.ts';
 import { fullPatience, type Patience, patienceAfter, type Wait, type WatchedMember } from './patience.ts';
@@ -25,7 +29,7 @@ interface TrialPoll {
   readonly trial: {
     readonly state: string;
     readonly promotes: boolean;
-    readonly members: readonly TrialMember[];
+    readonly members: readonly (WaitingMember & { readonly state: string })[];
   };
 }
 

@@ -5,7 +5,7 @@ import type { SqlConnection } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import type { DeployCommit } from '../../ports/deploy-commit.ts';
 import type { DeployTables, StoredScope } from '../../ports/deploy-store.ts';
-import { suspectsMax } from '../../rules.ts';
+import { suspectsMax } from '../rules/likely-cause.ts';
 
 export interface ScopesTable extends Pick<DeployTables, 'scopeAt'> {
   /** Part of the version's transaction. */

@@ -9,7 +9,8 @@ import type {
 } from '../../../../machines/events.ts';
 import { changing, type Step, sending } from '../../../../machines/step.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
-import { questionOf, type TrialJudgement } from '../../rules.ts';
+import { questionOf } from '../rules/judge-canary.ts';
+import type { TrialJudgement } from '../rules/judge-trial.ts';
 import type {
   SupervisorToTrial,
   ToTrial,

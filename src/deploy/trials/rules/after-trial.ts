@@ -11,8 +11,8 @@ import {
   withoutTrial,
 } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
+import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
-import { mayFollow } from '../../windows/rules/window-waits.ts';
 
 // g[impl trial.kept-values]
 /** The tried params that the member's apps follow, and of which it has no value in `current` to go back to. */

@@ -17,8 +17,8 @@ import {
   withoutTrial,
 } from '../../../protocol/index.ts';
 import type { Payload, Place, Value } from '../../../protocol/types.ts';
+import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
-import { mayFollow } from '../../windows/rules/window-waits.ts';
 import { isOwnPlace } from './own-values.ts';
 
 export type WantedPlace = Place & Pick<Value, 'kind'>;

@@ -1,23 +1,17 @@
-/** What an app's maintenance window means for one decision. `src/deploy/windows/rules/window-gate.ts` has the rule. */
+/** What an app's maintenance window means for one decision. `src/deploy/apps/rules/windows/window-gate.ts` has the rule. */
 
 import { healingNote } from '../../../ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
-import { readApp } from '../../apps/actors/app-values.ts';
-import { isLastGood } from '../../apps/actors/last-good.ts';
-import type { BegunChange } from '../../apps/actors/redefine-app.ts';
-import { areFirstValues } from '../../apps/actors/urgent-values.ts';
-import { restoreNote } from '../../apps/ports/restore-notes.ts';
-import {
-  isHurried,
-  replacesTried,
-  type Trigger,
-  type WindowGate,
-  windowGate,
-} from '../../apps/rules/index.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';
+import { restoreNote } from '../ports/restore-notes.ts';
 import { windowWaitsNote } from '../ports/window-notes.ts';
+import { isHurried, replacesTried, type Trigger, type WindowGate, windowGate } from '../rules/index.ts';
+import { readApp } from './app-values.ts';
 import { type WindowState, windowLookMs } from './app-windows.ts';
+import { isLastGood } from './last-good.ts';
+import type { BegunChange } from './redefine-app.ts';
+import { areFirstValues } from './urgent-values.ts';
 
 type WindowNeeds = Needs<'windows' | 'pace', 'store' | 'clock' | 'signer' | 'secrets'>;
 

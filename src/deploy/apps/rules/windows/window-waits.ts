@@ -1,14 +1,16 @@
 /** What a member's report says about its maintenance windows. */
 import {
+  type AppTrouble,
   ctlStep,
   hasAllParams,
   type ListedApp,
   listedAppsOf,
   listsName,
+  meaningOf,
   paramOfApp,
   windowsOf,
-} from '../../../protocol/index.ts';
-import type { ReportFacts } from '../../../protocol/types.ts';
+} from '../../../../protocol/index.ts';
+import type { ReportFacts } from '../../../../protocol/types.ts';
 
 type Report = Pick<ReportFacts, 'seq' | 'apps'>;
 
@@ -63,15 +65,15 @@ export type WindowWait = {
   readonly apps: readonly WaitingApp[];
 };
 
+export interface WaitingMember {
+  readonly label: string;
+  readonly fingerprint: string;
+  readonly window_opens_at?: string | undefined;
+  readonly waiting_apps?: readonly string[] | undefined;
+}
+
 /** Undefined unless there are members, and each only waits for its window. */
-export function windowWaits(
-  members: readonly {
-    readonly label: string;
-    readonly fingerprint: string;
-    readonly window_opens_at?: string | undefined;
-    readonly waiting_apps?: readonly string[] | undefined;
-  }[],
-): readonly WindowWait[] | undefined {
+export function windowWaits(members: readonly WaitingMember[]): readonly WindowWait[] | undefined {
   const waits = members.flatMap(({ label, fingerprint, window_opens_at: opens_at, waiting_apps = [] }) =>
     opens_at ? [{ label, opens_at, apps: waiting_apps.map((app) => ({ app, fingerprint, label })) }] : [],
   );
@@ -86,4 +88,8 @@ export function hurryCommands(waiting: readonly WaitingApp[]): string {
   const commands = waiting.map(({ app, ...member }) => ctlStep('retry', app, '--on', member).text).sort();
   const more = commands.length > commandsMax ? ` and ${commands.length - commandsMax} more like these` : '';
   return commands.slice(0, commandsMax).join(', ') + more;
+}
+
+export function isWait(trouble: AppTrouble): boolean {
+  return meaningOf(trouble).outcome === 'waiting' && trouble.opens_at !== undefined;
 }

@@ -1,10 +1,10 @@
 /** Why a wait has not succeeded, in the same codes and words for the command line and for programs. */
-import { spanText } from '../../../text/index.ts';
-import { hurryCommands, neverOpens, openingText, type WindowWait } from '../../rules.ts';
-import type { Published } from '../methods/publish/results.ts';
-import type { WaitState } from '../rules/wait-end.ts';
-import { labelList, labelsOf, safe, safeSentence } from '../words/safe-text.ts';
-import { stillFetching } from '../words/still-fetching.ts';
+import { spanText } from '../../../../text/index.ts';
+import { hurryCommands, neverOpens, openingText, type WindowWait } from '../../../rules.ts';
+import type { WaitState } from '../../rules/wait-end.ts';
+import { labelList, labelsOf, safe, safeSentence } from '../../words/safe-text.ts';
+import { stillFetching } from '../../words/still-fetching.ts';
+import type { Published } from '../publish/results.ts';
 import type { EndedRollout, TrialAnswer, WaitFailure } from './wait-types.ts';
 
 const timesMax = 20;

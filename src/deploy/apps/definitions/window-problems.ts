@@ -1,7 +1,7 @@
 /** What the leader and `check` find wrong with the maintenance windows of one member. */
-import type { Value } from '../../protocol/types.ts';
-import { type AppProblem, readWindow, unknownZone } from '../apps/rules/index.ts';
-import { namedZone } from './time-zones.ts';
+import type { Value } from '../../../protocol/types.ts';
+import { namedZone } from '../host/time-zones.ts';
+import { type AppProblem, readWindow, unknownZone } from '../rules/index.ts';
 
 type Values = ReadonlyMap<string, Value>;
 

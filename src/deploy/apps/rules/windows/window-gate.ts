@@ -6,7 +6,7 @@
  *
  * What must always hold: without an operator, a service that works gets another state only inside its window.
  */
-import { bringsNews, replacesTried, type Trigger } from '../../apps/rules/app-decisions.ts';
+import { bringsNews, replacesTried, type Trigger } from '../app-decisions.ts';
 import {
   type AppFacts,
   type AppFailure,
@@ -14,7 +14,7 @@ import {
   isPutOff,
   isTemporary,
   isUnjudged,
-} from '../../apps/rules/app-phase.ts';
+} from '../app-phase.ts';
 
 /**
  * `withhold`: the grove's new values wait. `defer`: the app's pending change waits too. `roll-back`: the new version has ended a

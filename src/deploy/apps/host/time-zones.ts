@@ -4,8 +4,8 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { isTimeZone, utcOffsetMs } from '../../text/index.ts';
-import { readZoneFile, readZoneRule, type UtcOffset } from '../apps/rules/index.ts';
+import { isTimeZone, utcOffsetMs } from '../../../text/index.ts';
+import { readZoneFile, readZoneRule, type UtcOffset } from '../rules/index.ts';
 
 const zonesDirectory = '/usr/share/zoneinfo';
 const zoneBytesMax = 65_536;

@@ -1,8 +1,8 @@
 /** What a wait ends with. */
-import type { AnswerOf } from '../../../daemon/methods/index.ts';
-import type { Json } from '../../../protocol/types.ts';
-import type { ChangeProgress } from '../rules/change-progress.ts';
-import type { WaitEnd, WaitState } from '../rules/wait-end.ts';
+import type { AnswerOf } from '../../../../daemon/methods/index.ts';
+import type { Json } from '../../../../protocol/types.ts';
+import type { ChangeProgress } from '../../rules/change-progress.ts';
+import type { WaitEnd, WaitState } from '../../rules/wait-end.ts';
 
 export type RolloutAnswer = AnswerOf<'/grove/rollout'>;
 export type TrialAnswer = NonNullable<AnswerOf<'/grove/trial'>['trial']>;

@@ -1,17 +1,13 @@
 /** Says where and in what an aborted trial has failed, from the leader's notes. The trial's `reason` may quote a command, so it is not used. */
-import { listedAppsOf, problemEntry, shortFingerprint, someOf } from '../../../../protocol/index.ts';
-import type { Member, Trial } from '../../../../protocol/types.ts';
-import { type Setback, setbacksMax } from '../../../trials/rules/bake.ts';
-import {
-  type CanaryReason,
-  type NotedSetback,
-  type TrialNotes,
-  watchedWave,
-} from '../../../trials/rules/trial-notes.ts';
-import { mayFollow } from '../../../windows/rules/window-waits.ts';
-import type { Said } from '../member-status.ts';
-import type { AbortedTrial } from './due-news.ts';
-import { appWords, refusalWords } from './find-troubles.ts';
+import { listedAppsOf, problemEntry, shortFingerprint, someOf } from '../../../protocol/index.ts';
+import type { Member, Trial } from '../../../protocol/types.ts';
+import { setbacksMax } from '../../apps/rules/index.ts';
+import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
+import type { AbortedTrial } from '../../rollouts/rules/findings/due-news.ts';
+import { appWords, refusalWords } from '../../rollouts/rules/findings/find-troubles.ts';
+import type { Said } from '../../rollouts/rules/member-status.ts';
+import type { Setback } from './bake.ts';
+import { type CanaryReason, type NotedSetback, type TrialNotes, watchedWave } from './trial-notes.ts';
 
 const setbackWords: { readonly [Cause in Setback['cause']]: string } = {
   'failed-check': 'step confirm',
