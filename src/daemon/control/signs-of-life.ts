@@ -1,11 +1,9 @@
 /** Asks members whether they still run, before a change of leaders relies on them. */
 
 import { isFollowed, noticesOf } from '../../../actors/index.ts';
-import { routeTo } from '../../deploy/apps/methods/diagnose.ts';
-import type { DeployView } from '../../deploy/method.ts';
-import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
 import { connectedPeers, isTrueSoon, wasHeard } from '../../operator/index.ts';
-import { signOfLife } from '../../protocol/index.ts';
+import type { NodeView } from '../../operator/node-view.ts';
+import type { Member } from '../../protocol/types.ts';
 
 const answerWithinMs = 5_000;
 
@@ -14,21 +12,22 @@ const askEveryMs = 1_000;
 /** All rounds together stay below the number of exchanges that a node keeps. */
 const askedAtOnceMax = 8;
 
+/** `route`: a peer of this node first, the member last. Empty if none is known. */
+type RoutedMember = Member & { readonly route: readonly string[] };
+
 // g[impl terms.away]
 /** A leader that has just started needs a moment for its links. */
-export async function stillAway(parts: DeployView, fingerprints: readonly string[]) {
+export async function stillAway(parts: NodeView, asked: () => readonly RoutedMember[]) {
   const answered = new Set<string>();
-  const members = () => verdictsOf(parts.system, parts.clock)?.members ?? [];
-  const away = () =>
-    members().filter(({ fp }) => fingerprints.includes(fp) && wasHeard(parts, fp) && !answered.has(fp));
-  const routes = () => away().map((member) => routeTo(member, members())?.map(({ fp }) => fp) ?? []);
+  const away = () => asked().filter(({ fp }) => wasHeard(parts, fp) && !answered.has(fp));
+  const routes = () => away().map(({ route }) => route);
   await askForLife(parts, routes, answered, () => away().length === 0);
   return away().map(({ fp, label }) => ({ fingerprint: fp, label }));
 }
 
 // g[impl terms.cut-off]
 /** Whether the leader seems to be followed, but no linked member answers. The publisher guards the other cases. */
-export async function hasOnlyDeadLinks(parts: DeployView): Promise<boolean> {
+export async function hasOnlyDeadLinks(parts: NodeView): Promise<boolean> {
   const seemsFollowed = () => {
     const notices = noticesOf(parts.system.supervisor.system);
     const { membership, revocationReporters } = notices.supervisor;
@@ -45,7 +44,7 @@ export async function hasOnlyDeadLinks(parts: DeployView): Promise<boolean> {
  * `answered` until `isDone`. It asks repeatedly, because a route may change, and a member may be about to learn who leads.
  */
 function askForLife(
-  parts: DeployView,
+  parts: NodeView,
   routes: () => readonly (readonly string[])[],
   answered: Set<string>,
   isDone: () => boolean,
@@ -59,8 +58,8 @@ function askForLife(
       const member = route.at(-1);
       if (member === undefined) continue;
       askedAt.set(route.join(), waitedMs);
-      void parts.system.diagnose(signOfLife, [parts.ownFingerprint, ...route]).then((outcome) => {
-        if (!outcome.ok && outcome.reason === 'no-app') answered.add(member);
+      void parts.system.ping([parts.ownFingerprint, ...route]).then((isAlive) => {
+        if (isAlive) answered.add(member);
       });
     }
   };

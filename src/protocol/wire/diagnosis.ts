@@ -28,6 +28,9 @@ export const diagnosisRouteMax = 16;
 const failureCharactersMax = 512;
 const challengeCharactersMax = 64;
 
+/** An operator waits for the output, so a longer time-out of `diagnose` is cut to this one. */
+export const diagnoseTimeoutMsMax = 60_000;
+
 /** In the place of an app, this asks about the node. It has the form of an app's name, which the message requires. */
 export const nodeItself = 'grove-diagnosis-of-the-node-itself';
 

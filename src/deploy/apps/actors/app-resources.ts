@@ -3,7 +3,6 @@
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { LinkTable } from '../../../../actors/links/link-table.ts';
 import type { RequestActor } from '../../../protocol/types.ts';
-import type { DiagnosisOutcome } from '../../../protocol/wire/diagnosis.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { NodeSources } from '../../files/actors/node-sources.ts';
 import type { ChangeOutcome } from '../../ports.ts';
@@ -62,8 +61,6 @@ type OperationOutcomes = Map<number, OperationOutcome>;
 export interface AppResources {
   readonly asks: AppAsks;
   readonly outcomes: OperationOutcomes;
-  /** By id: the callbacks of operators who wait for a diagnosis. */
-  readonly diagnoses: Map<string, (outcome: DiagnosisOutcome) => void>;
   /** The definition files that were not applied; null until they are read after the start. */
   readonly refused: { files: readonly RefusedFile[] | null };
   readonly bystanders: Bystanders;
@@ -92,7 +89,6 @@ export function createAppResources(
     fetches,
     asks: new Map(),
     outcomes: new Map(),
-    diagnoses: new Map(),
     refused: { files: [] },
     bystanders: new Bystanders({ ports, log, healthRecords }),
     files: new FileWatch({ ports, log, fetches }),

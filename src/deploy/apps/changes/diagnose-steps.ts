@@ -1,7 +1,8 @@
 /** An app's `diagnose`: its own command, or the facts that `diagnose: true` stands for. */
 
+import { diagnoseTimeoutMsMax } from '../../../protocol/index.ts';
 import type { DiagnoseRequest } from '../../ports.ts';
-import { diagnoseTimeoutMsMax, isCarriedPackage, readPackage } from '../rules/index.ts';
+import { isCarriedPackage, readPackage } from '../rules/index.ts';
 import { queryCommand } from './apt-programs.ts';
 import { printJournal } from './service-journal.ts';
 import { recordOf } from './source-store.ts';

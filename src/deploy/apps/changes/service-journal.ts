@@ -7,8 +7,8 @@
  * the last line of the replaced process gets the new id. So the lines of the replaced main process are also dropped by its process id.
  */
 
+import { diagnoseTimeoutMsMax } from '../../../protocol/index.ts';
 import type { DiagnoseRequest } from '../../ports.ts';
-import { diagnoseTimeoutMsMax } from '../rules/index.ts';
 import type { Steps, TaskRun } from './task-run.ts';
 
 /** Of the service's own lines, and of those that systemd writes about the service. */

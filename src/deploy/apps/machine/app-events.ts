@@ -3,7 +3,7 @@
  * and back. None of them holds the value of a param: values stay in the store, and with the pending requests.
  */
 
-import type { DiagnosisSubject, Json, Refusal, Result } from '../../../protocol/index.ts';
+import type { Json, Refusal, Result } from '../../../protocol/index.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppAsk, AppPhase, PhaseEvent } from '../rules/index.ts';
 
@@ -205,7 +205,3 @@ export type CheckerToHealth =
 /** The app is removed; its machine is done. */
 export type AppGone = { readonly type: 'app.gone'; readonly app: string };
 export type AppToApps = AppSettled | AppHappened | AppGone;
-
-// Operator → diagnoses.
-/** An operator's request. Its callback is in the resource `diagnoses`. */
-export type DiagnosisAsked = { readonly type: 'diagnosis.asked' } & DiagnosisSubject;

@@ -113,3 +113,12 @@ export function routeTo(
   }
   return null;
 }
+
+/** These members, each with the fingerprints of its route. */
+export function withRoutes({ system, clock }: DeployView, fingerprints: readonly string[]) {
+  const members = verdictsOf(system, clock)?.members ?? [];
+  const routeOf = (member: JudgedMember) => routeTo(member, members)?.map(({ fp }) => fp) ?? [];
+  return members
+    .filter(({ fp }) => fingerprints.includes(fp))
+    .map((member) => ({ fp: member.fp, label: member.label, route: routeOf(member) }));
+}

@@ -51,8 +51,6 @@ export const hookTimeoutMsDefault = 60_000;
 export const migrateTimeoutMsDefault = 10 * 60_000;
 export const hookTimeoutMsMin = 100;
 export const hookTimeoutMsMax = 24 * 60 * 60_000;
-/** An operator waits for the output, so a longer time-out of `diagnose` is cut to this one. */
-export const diagnoseTimeoutMsMax = 60_000;
 export const httpProbeTimeoutMs = 10_000;
 /** How long `packages` waits for another program's lock on apt or dpkg. */
 export const packageLockWaitMsMax = 15 * 60_000;

@@ -1,20 +1,19 @@
 /**
- * This node's part in diagnoses: it asks as the leader, forwards as a hub, and runs the command as the member.
+ * This node's part in diagnoses: it asks as the leader, forwards as a hub, and answers as the member. A ping is the first half of one.
  * `src/protocol/wire/diagnosis.ts` has the four steps.
  *
  * What must always hold: a node takes each step of an exchange once, in order, signed by its author, and from its neighbour on the route. So
  * no member can make a hub send anything that the leader did not ask for. The plain output is in no event, because the inspector shows events.
  */
 
-import { callbackActor } from '../../../../actors/inbox.ts';
-import { noticesOf } from '../../../../actors/notice-board.ts';
-import type { Timer } from '../../../../actors/timers.ts';
-import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
-import type { DiagnosisHeard } from '../../../../machines/peer/peer-events.ts';
+import { sendFrom, wireOfLink } from '../../machines/index.ts';
+import type { DiagnosisAsked, DiagnosisHeard } from '../../machines/peer/peer-events.ts';
 import {
   type DiagnosisMessage,
   type DiagnosisOutcome,
+  type DiagnosisResult,
   type DiagnosisSubject,
+  diagnoseTimeoutMsMax,
   diagnosisSteps,
   exchangeKey,
   isSignedByAuthor,
@@ -23,11 +22,20 @@ import {
   sealDiagnosis,
   signDiagnosis,
   signOfLife,
-} from '../../../protocol/index.ts';
-import type { Needs } from '../../actors/resources.ts';
-import type { DiagnosisAsked } from '../machine/app-events.ts';
-import { diagnoseTimeoutMsMax } from '../rules/index.ts';
-import { type DiagnoseNeeds, DiagnoseRunner } from './diagnose-runner.ts';
+} from '../../src/protocol/index.ts';
+import { callbackActor, type Inbox } from '../inbox.ts';
+import type { Needs } from '../node-resources.ts';
+import { noticesOf } from '../notice-board.ts';
+import type { GroveSystem, NodeParts } from '../system-types.ts';
+import type { Timer } from '../timers.ts';
+
+/** Runs what the leader asks of this node. */
+interface DiagnosisSource {
+  run(subject: DiagnosisSubject, done: (result: DiagnosisResult) => void): void;
+  cancel(): void;
+}
+
+const noApps: DiagnosisSource = { run: (_, done) => done({ ok: false, reason: 'no-app' }), cancel: () => {} };
 
 interface Exchange {
   /** The step that this node sent or took last. */
@@ -41,12 +49,14 @@ const roundTripMs = 10_000;
 const answerMs = diagnoseTimeoutMsMax + 18_000;
 
 // g[impl diagnose.exchange]
-export function diagnosesActor(needs: DiagnoseNeeds & Needs<'diagnoses' | 'links', 'signer' | 'random'>) {
-  const { diagnoses, links } = needs;
-  const { signer, random, clock } = needs.ports;
+export function diagnosesActor(
+  { diagnoses, links, ports }: Needs<'diagnoses' | 'links', 'signer' | 'random' | 'clock'>,
+  runnerOf: (inbox: Inbox) => DiagnosisSource = () => noApps,
+) {
+  const { signer, random, clock } = ports;
   return callbackActor<DiagnosisHeard | DiagnosisAsked, Record<never, never>>(
     ({ receive, self, system, inbox }) => {
-      const runner = new DiagnoseRunner(needs, inbox);
+      const runner = runnerOf(inbox);
       const exchanges = new Map<string, Exchange>();
 
       function settle(id: string, outcome: DiagnosisOutcome): void {
@@ -135,4 +145,19 @@ export function diagnosesActor(needs: DiagnoseNeeds & Needs<'diagnoses' | 'links
       };
     },
   );
+}
+
+/** The leader's calls that begin an exchange. */
+export function diagnosisCalls({ supervisor, resources: { ports, diagnoses } }: NodeParts) {
+  const diagnose: GroveSystem['diagnose'] = (app, route) =>
+    new Promise((resolve) => {
+      const id = ports.random.uuid();
+      const actor = supervisor.system.get('diagnoses');
+      if (actor?.getSnapshot().status !== 'active') return resolve({ ok: false, reason: 'busy' });
+      diagnoses.set(id, resolve);
+      sendFrom<DiagnosisAsked>(supervisor, actor, { type: 'diagnosis.asked', id, app, route });
+    });
+  const ping: GroveSystem['ping'] = (route) =>
+    diagnose(signOfLife, route).then((outcome) => !outcome.ok && outcome.reason === 'no-app');
+  return { diagnose, ping };
 }
