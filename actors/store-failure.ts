@@ -1,6 +1,7 @@
 /**
  * Turns a store error into an answer for the machine. All other errors are programming errors and are thrown again.
  */
+import type { Note, NotesAccess } from '../src/ports/index.ts';
 import { isError } from '../src/protocol/index.ts';
 
 /** Whether the store threw this error: store errors have a code and a message for operators. */
@@ -30,4 +31,12 @@ export function storeFailureOf(attempt: () => void): string | null {
 export function storeFailureDetail(error: unknown): string {
   if (isStoreError(error)) return error.message;
   throw error;
+}
+
+/** Reads a note for a part that goes on while the database is damaged. Empty while it cannot be read, which is a problem of `status`. */
+export function noteOf<Value>(store: Pick<NotesAccess, 'note'>, note: Note<Value>): Value {
+  return whenStoreFails(
+    () => store.note(note),
+    () => note.absent,
+  );
 }

@@ -10,7 +10,7 @@ import {
   checkOperatorEvents,
   checkProblemCodes,
 } from './tidy/documents.ts';
-import { checkFeatureOrder } from './tidy/features.ts';
+import { checkDaemonImports, checkFeatureOrder } from './tidy/features.ts';
 import { checkGlobals } from './tidy/globals.ts';
 import { checkGuarantees } from './tidy/guarantees.ts';
 import { checkImports } from './tidy/layers.ts';
@@ -46,6 +46,7 @@ describe('the project', () => {
   it.each([
     ['imports one way between its layers, and packages only where they belong', checkImports],
     ['imports one way between the features of deploying', checkFeatureOrder],
+    ['imports deploying in few files of the daemon', checkDaemonImports],
     ['has no files that import each other', checkCircles],
     ['defines each exported name of the node and the daemon once', checkExportedNames],
     ['gives programs their values without deploying', checkWatchers],
@@ -205,6 +206,14 @@ describe('the check of features', () => {
     ['a feature without a place in the order', 'other/rules/a.ts', ''],
   ])('finds %s', (_title, path, text) => {
     expect(findingsOf(path, text)).toHaveLength(1);
+  });
+
+  it('finds a sixteenth file of the daemon that imports deploying', () => {
+    const text = "import type { B } from '../deploy/method.ts';";
+    const daemonOf = (length: number) =>
+      treeOf(Object.fromEntries(Array.from({ length }, (_, index) => [`src/daemon/a${index}.ts`, text])));
+    expect(checkDaemonImports(daemonOf(15))).toEqual([]);
+    expect(checkDaemonImports(daemonOf(16))).toHaveLength(16);
   });
 
   it('lets an earlier feature pass, and any feature in methods', () => {

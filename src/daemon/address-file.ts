@@ -7,9 +7,8 @@ import { constants, existsSync, ftruncateSync, renameSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { isCode, isDiskFull, replaceFileDurably, withOpenFile } from '../files/index.ts';
 import { addressFileName, type Problem } from '../operator/index.ts';
-import type { Clock } from '../ports/index.ts';
+import type { Clock, NodeLog } from '../ports/index.ts';
 import { errorText, problemOf } from '../protocol/index.ts';
-import type { NodeLog } from './log.ts';
 
 /** Delay before a failed write is tried again. */
 export const addressFileRetryMs = 5_000;

@@ -15,34 +15,39 @@ import {
   copiedSeqNote,
   copyNote,
   type GroveSystem,
+  noteOf,
   rollCallNote,
   whenStoreFails,
 } from '../../actors/index.ts';
-import { restoreNote } from '../deploy/apps/ports/restore-notes.ts';
-import { markAppsCopied } from '../deploy/apps/store/restored-apps.ts';
-import type { DeployNodeStore } from '../deploy/store/index.ts';
 import { replaceFileDurably } from '../files/index.ts';
 import type { AuthorisedKeys } from '../operator/index.ts';
-import { declareNote, rejoinRouteNote } from '../ports/index.ts';
+import { declareNote, type NodeLog, rejoinRouteNote } from '../ports/index.ts';
 import { createdMs, errorText, formatTimestamp } from '../protocol/index.ts';
-import type { NodeLog } from './log.ts';
+import type { NodeStore } from '../store/index.ts';
 import type { OpenParts } from './open-parts.ts';
-import { noteOf } from './stored-note.ts';
 import { systemClock } from './system-ports.ts';
 
 /** When the file `copy-mark` was made, at the last start with this database. */
 const copyMarkNote = declareNote<string | undefined>('copyMark', undefined);
 
+/** What a copy means for the node's apps. */
+interface CopiedApps {
+  /** Whether a restore of this version has seen to them. */
+  isRestored(seq: number): boolean;
+  markCopied(at: string, seq: number): void;
+}
+
 // g[impl leader.copied]
 export function watchForCopies(
   dataDir: string,
-  store: DeployNodeStore,
+  store: NodeStore,
+  apps: CopiedApps,
   log: NodeLog,
   opened: OpenParts,
 ): void {
   const renew = (isStart: boolean) => {
     try {
-      if (isStart || store.membership() !== null) noteCopy(dataDir, store);
+      if (isStart || store.membership() !== null) noteCopy(dataDir, store, apps);
     } catch (error) {
       // A node also starts and stops on a full or read-only disk.
       log.info({ detail: errorText(error) }, 'the file copy-mark could not be renewed');
@@ -52,9 +57,10 @@ export function watchForCopies(
   opened.add({ close: () => renew(false) });
 }
 
-function noteCopy(dataDir: string, store: DeployNodeStore): void {
+function noteCopy(dataDir: string, store: NodeStore, apps: CopiedApps): void {
   const path = join(dataDir, 'copy-mark');
-  const [copyMark, inForce] = [store.note(copyMarkNote), store.inForce()];
+  const copyMark = store.note(copyMarkNote);
+  const inForce = store.inForce();
   if (inForce !== null) {
     const { seq, members } = inForce.payload;
     const isLeader = store.membership()?.role === 'leader';
@@ -64,22 +70,19 @@ function noteCopy(dataDir: string, store: DeployNodeStore): void {
         ? isLeader && statSync(join(dataDir, 'grove.db')).birthtimeMs >= createdMs(inForce.payload) + 1_000
         : copyMark !== birthOf(path);
     if (isCopy && isLeader) store.keepNotes(copiedSeqNote.of(seq));
-    if (isRevived(store, seq)) store.keepNotes(copyNote.of(null));
+    if (apps.isRestored(seq) || isRevived(store)) store.keepNotes(copyNote.of(null));
     else if (isCopy && members.length > 1) {
       store.keepNotes(copyNote.of({ ...store.note(copyNote), seq }));
-      markAppsCopied(store, formatTimestamp(systemClock.now()), seq);
+      apps.markCopied(formatTimestamp(systemClock.now()), seq);
     }
   }
   replaceFileDurably(path, new Uint8Array(), 0o600);
   store.keepNotes(copyMarkNote.of(birthOf(path)));
 }
 
-/** Whether a restore, a healing or a repair has set the database back. Each of them sees to keys and apps itself. */
-function isRevived(store: DeployNodeStore, seq: number): boolean {
-  const restore = store.note(restoreNote);
-  const isRestored =
-    restore?.seq === seq && restore.greeting === undefined && restore.copiedApps === undefined;
-  return isRestored || store.note(rejoinRouteNote) != null || store.repaired?.lostSeq != null;
+/** Whether a healing or a repair has set the database back. Like a restore, each sees to keys and apps itself. */
+function isRevived(store: NodeStore): boolean {
+  return store.note(rejoinRouteNote) != null || store.repaired?.lostSeq != null;
 }
 
 const lookMs = 1_000;
@@ -88,7 +91,7 @@ const lookMs = 1_000;
 /** Does to an outdated copy what a restore does. The note outlives a crash, so each start looks too. */
 export function suspendOutdatedCopy(
   { events }: GroveSystem,
-  store: DeployNodeStore,
+  store: NodeStore,
   keys: AuthorisedKeys,
   log: NodeLog,
 ) {

@@ -11,23 +11,22 @@ import {
   whenStoreFails,
 } from '../../actors/index.ts';
 import { failingChildren } from '../../machines/index.ts';
+import { OpenSecrets } from '../deploy/apps/host/open-secrets.ts';
+import { definitionsActor } from '../deploy/apps/methods/definitions-actor.ts';
+import type { DefinitionsDirectory } from '../deploy/apps/methods/definitions-directory.ts';
+import type { SystemApps } from '../deploy/helper/node/system-apps.ts';
 import type { DeployNode } from '../deploy/method.ts';
 import type { DeployNodeStore } from '../deploy/store/index.ts';
 import type { DeploySystem } from '../deploy/system.ts';
 import { type Problem, wantedVersion } from '../operator/index.ts';
-import { type Clock, rejoinRouteNote, type Signer } from '../ports/index.ts';
+import { type Clock, type NodeLog, rejoinRouteNote, type Signer } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
 import type { Endpoint } from '../transport/index.ts';
-import { definitionsActor } from './definitions-actor.ts';
-import type { DefinitionsDirectory } from './definitions-directory.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { apart } from './library/apart.ts';
 import type { WarnProgram } from './library/warn-program.ts';
-import type { NodeLog } from './log.ts';
 import { type NotifyOptions, notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
-import { OpenSecrets } from './problems/open-secrets.ts';
 import { foreignTokenProblems, provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
-import type { SystemApps } from './system-apps.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
 
 interface ActorOptions extends NotifyOptions {

@@ -2,21 +2,23 @@
 
 import type { GroveSystem } from '../../actors/index.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { DeployEvent } from '../deploy/machine/deploy-events.ts';
+import type { NodeLog } from '../ports/index.ts';
 import { shortFingerprint } from '../protocol/index.ts';
-import type { NodeLog } from './log.ts';
 
 // i[impl daemon.log]
 export function logEvents(
   events: Pick<GroveSystem['events'], 'subscribe'>,
   log: NodeLog,
   since: string,
+  otherWarning: (event: { readonly type: string }) => string | null,
 ): void {
   events.subscribe(since, (delivery) => {
     if (delivery.kind !== 'event') return true;
     const { type, data, actor } = delivery.event;
     const fields = actor === undefined ? data : Object.assign({}, data, { actor: actor.display });
-    const trouble = troubleOf(Object.assign({ type }, data) as GroveEvent | DeployEvent);
+    const event = Object.assign({ type }, data);
+    const summary = otherWarning(event);
+    const trouble = summary === null ? troubleOf(event as GroveEvent) : warning(summary);
     if (trouble === null) log.info(fields, type);
     else log[trouble.level](Object.assign({ summary: trouble.summary }, fields), type);
     return true;
@@ -34,25 +36,8 @@ const error = (summary: string): Trouble => ({ level: 'error', summary });
 
 // i[impl daemon.log-levels]
 /** Null for routine events. */
-function troubleOf(event: GroveEvent | DeployEvent): Trouble | null {
+function troubleOf(event: GroveEvent): Trouble | null {
   switch (event.type) {
-    case 'OperationFinished': {
-      const { app, kind, outcome, detail } = event;
-      if (outcome === 'succeeded') return null;
-      const run = kind === 'install' ? kind : 'a change';
-      const how = outcome === 'failed' ? 'failed' : 'was interrupted';
-      return warning(`${run} of the app ${app} ${how}${detail === null ? '' : `: ${detail}`}`);
-    }
-    case 'AppProbationFailed':
-      return warning(`the app ${event.app} failed its probation: ${event.reason}`);
-    case 'AppUnhealthy':
-      return warning(`the app ${event.app} is unhealthy: ${event.reason}`);
-    case 'grove.app-unhealthy':
-      return warning(`the app ${event.app} is unhealthy on ${shortFingerprint(event.fp)}`);
-    case 'grove.param-deferred':
-      return event.reason === 'operation_in_progress'
-        ? null
-        : warning(`${event.app_param} of the app ${event.app} does not get the grove's value`);
     case 'grove.payload-rejected':
       return warning(`a version from ${shortFingerprint(event.peer_fp)} was not applied`);
     case 'grove.publish-rejected':
@@ -61,10 +46,6 @@ function troubleOf(event: GroveEvent | DeployEvent): Trouble | null {
       return warning(`this leader was behind its members, and took version ${event.seq} from them`);
     case 'grove.leader-replaced':
       return event.set_aside === 0 ? null : warning('another member leads, and versions were set aside');
-    case 'grove.trial-paused':
-      return warning(`the trial of version ${event.trial} is paused, and waits for an operator`);
-    case 'grove.trial-aborted':
-      return warning(`the trial of version ${event.trial} was aborted`);
     case 'grove.store-repaired':
       return warning('the disk had damaged the stored grove');
     case 'grove.store-degraded':

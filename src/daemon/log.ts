@@ -1,5 +1,6 @@
 /** The node's log: JSON lines on stderr, readable text on a terminal and in systemd's journal. */
 import type { Logger } from 'pino';
+import type { NodeLog } from '../ports/index.ts';
 import { journalLine } from './program/journal.ts';
 import { logOutput, logStream } from './program/log-output.ts';
 
@@ -14,14 +15,6 @@ interface LogTarget {
   readonly terminal: boolean;
   readonly journal?: boolean;
   readonly format?: LogFormat;
-}
-
-/** Where a node writes its log; a pino logger fits. */
-export interface NodeLog {
-  debug(fields: object, message: string): void;
-  info(fields: object, message: string): void;
-  warn(fields: object, message: string): void;
-  error(fields: object, message: string): void;
 }
 
 export const silentNodeLog: NodeLog = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { dropPageCache, replaceFileDurably } from '../files/index.ts';
 import { secretKeyFileName } from '../keys/secret-box/index.ts';
 import { ensureLocalOperatorKey, listenEverywhereFileName, localKeyFileName } from '../operator/index.ts';
-import type { StoreCare } from '../ports/index.ts';
+import type { NodeLog, StoreCare } from '../ports/index.ts';
 import { errorText } from '../protocol/index.ts';
 import { type HostState, type RecoveryFile, readRecoveryFile } from '../store/index.ts';
 import {
@@ -16,8 +16,6 @@ import {
   loadIdentity,
   loadIdentityFile,
 } from '../transport/index.ts';
-import type { AppsKey } from './apps-key.ts';
-import type { NodeLog } from './log.ts';
 
 /** Two keys that were made apart share more of their 32 bytes once in five million times. */
 const sharedBytesMax = 4;
@@ -100,7 +98,11 @@ function isNear(found: Buffer, right: Buffer): boolean {
   return found.subarray(-32).filter((byte, index) => byte === seed[index]).length > sharedBytesMax;
 }
 
-export function machineRecordOf(dataDir: string, identity: Identity, appsKey: AppsKey): () => HostState {
+export function machineRecordOf(
+  dataDir: string,
+  identity: Identity,
+  appsKey: { repair(): Buffer | null },
+): () => HostState {
   const key = bytesOf(identity).toString('base64');
   return () => {
     const sealing = appsKey.repair();

@@ -1,5 +1,8 @@
 /** Builds an invite: the addresses to dial, the fingerprints expected there, and the leader to follow. */
+import { delay } from '../../actors/index.ts';
 import {
+  type BookRow,
+  hasAnswered,
   type Invite,
   inviteFromParts,
   inviteInvitersMax,
@@ -7,10 +10,12 @@ import {
   isNamedAddress,
   isObject,
   isPrivateAddress,
+  parseTimestamp,
   refusalOf,
 } from '../protocol/index.ts';
 import type { Json, Refusal, Result } from '../protocol/types.ts';
-import { signedPayloadOf } from './grove-view.ts';
+import { knownAddresses, signedPayloadOf } from './grove-view.ts';
+import type { NodeView } from './node-view.ts';
 import type { PeerStatus, ServedNode } from './served-node.ts';
 
 const ownAddressesMax = 8;
@@ -92,4 +97,31 @@ function addressesOf(peer: PeerStatus): readonly string[] {
 function recoveryKeyOf(payload: Json): Pick<Invite, 'recovery_key'> {
   const key = isObject(payload) ? payload.recovery_key : undefined;
   return typeof key === 'string' ? { recovery_key: key } : {};
+}
+
+// g[impl enrolment.reachable]
+/** On the leader. A hub that was invited with `--at` and dialled the leader first is linked, and so no dial ever reaches it. */
+export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'given_at'> {
+  if (row === undefined || row.lastConnectedAt === null) return {};
+  const given = row.addresses.flatMap(({ address, source }) => (source === 'configured' ? [address] : []));
+  const given_at = given.find((address) => !isPrivateAddress(address)) ?? given[0];
+  return given_at === undefined ? {} : { given_at };
+}
+
+const namedWithinMs = 5_000;
+const lookEveryMs = 100;
+
+// g[impl enrolment.reachable]
+/** Resolves when each hub that has just joined has named its own addresses, which takes it two seconds. */
+export async function hubsNamedAddresses(parts: NodeView): Promise<void> {
+  if (parts.system.membership?.role !== 'leader') return;
+  const isAwaited = (row: BookRow) =>
+    row.direction !== null &&
+    row.links === null &&
+    parts.clock.now() - (parseTimestamp(row.lastConnectedAt ?? '') ?? 0) < namedWithinMs &&
+    (hasAnswered(row) || givenAddressOf(row).given_at !== undefined);
+  for (let waitedMs = 0; waitedMs < namedWithinMs; waitedMs += lookEveryMs) {
+    if (!Object.values(knownAddresses(parts)).some(isAwaited)) return;
+    await delay(parts.clock, lookEveryMs);
+  }
 }

@@ -1,6 +1,7 @@
 /** Whole nodes in this process, whose leader cannot be dialled: invites and tokens name a closed port in its place. */
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { GroveSystem } from '../../actors/index.ts';
 import type { ControlSources } from '../../src/daemon/control/control-sources.ts';
 import { InvitedDials } from '../../src/daemon/control/invited-dials.ts';
 import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
@@ -236,7 +237,11 @@ describe('a member that passes an enrolment on', () => {
     ]);
     const adviceAfter = (laterMs: number) => {
       const clock = { ...systemClock, now: () => systemClock.now() + laterMs };
-      const parts = { system: site.system, clock, ownFingerprint: site.fingerprint } as ControlSources;
+      const parts = {
+        system: site.system as GroveSystem,
+        clock,
+        ownFingerprint: site.fingerprint,
+      } as ControlSources;
       const payload = currentPayload(parts);
       return payload === null ? null : singleHubAdvice(parts, payload);
     };

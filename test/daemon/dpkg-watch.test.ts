@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createActor } from 'xstate';
 import { watchActor } from '../../src/daemon/daemon-actors.ts';
-import { DpkgWatch } from '../../src/daemon/dpkg-watch.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
+import { DpkgWatch } from '../../src/deploy/helper/node/dpkg-watch.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 // i[verify app.dpkg-broken]

@@ -1,8 +1,9 @@
 /** The level of each event in the log, and the lines that systemd's journal gets. */
 import { expect, it } from 'vitest';
-import type { NodeLog } from '../../src/daemon/log.ts';
 import { logEvents } from '../../src/daemon/log-events.ts';
 import { journalLine } from '../../src/daemon/program/journal.ts';
+import { eventWarning } from '../../src/deploy/apps/words/event-warnings.ts';
+import type { NodeLog } from '../../src/ports/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 
 function levelOf(type: string, data: { readonly [key: string]: Json }): string {
@@ -14,7 +15,7 @@ function levelOf(type: string, data: { readonly [key: string]: Json }): string {
     deliver({ kind: 'event', event });
     return { pull: () => {}, close: () => {} };
   };
-  logEvents({ subscribe }, log, '');
+  logEvents({ subscribe }, log, '', eventWarning);
   return levels.join();
 }
 

@@ -13,9 +13,9 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { DpkgWatch } from '../../src/daemon/dpkg-watch.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { createHookRunner, KeptFiles, openAppChanges } from '../../src/deploy/apps/index.ts';
+import { DpkgWatch } from '../../src/deploy/helper/node/dpkg-watch.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { sourceTasks } from '../deploy/helper/source-fixture.ts';
 

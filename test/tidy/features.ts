@@ -1,5 +1,6 @@
-/** The features of deploying import one way. Types count as well. */
+/** The features of deploying import one way, and the daemon only puts them together with the node. Types count as well. */
 import { posix } from 'node:path';
+import { localImports } from './circles.ts';
 import { importsOf } from './imports.ts';
 import { codeFiles, type Finding, type Tree } from './tree.ts';
 
@@ -36,4 +37,17 @@ function rankOf(path: string): number | null {
   if (top.test(path)) return features.length;
   const rank = features.findIndex((feature) => path.startsWith(`src/deploy/${feature}/`));
   return rank < 0 ? null : rank;
+}
+
+const daemonFilesMax = 15;
+
+export function checkDaemonImports(tree: Tree): readonly Finding[] {
+  const importing = codeFiles(tree)
+    .filter(([path]) => path.startsWith('src/daemon/'))
+    .filter(([path, text]) => localImports(path, text).some((target) => target.startsWith('src/deploy/')));
+  if (importing.length <= daemonFilesMax) return [];
+  return importing.map(
+    ([path]) =>
+      `${path}:1 imports deploying, as only ${daemonFilesMax} files of the daemon may: what concerns apps belongs to its feature`,
+  );
 }

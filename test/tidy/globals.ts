@@ -30,6 +30,8 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/operator/': ['clock', 'timers'],
   // Runs in a command or a program, and never among the actors.
   'src/deploy/rollouts/methods/wait/': ['clock', 'timers'],
+  // Runs only in the daemon, and gives the event loop a turn between two files.
+  'src/deploy/apps/methods/definitions-directory.ts': ['clock', 'timers'],
   'src/deploy/apps/host/': ['timers'],
   'src/deploy/run/host/': ['timers'],
   'src/deploy/apps/definitions/': ['timers'],

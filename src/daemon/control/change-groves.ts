@@ -5,8 +5,8 @@ import { nanoid } from 'nanoid';
 import { foundingWork, joinInstead, membersBackNote, type SettledRequest } from '../../../actors/index.ts';
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
-import { rolloutOf } from '../../deploy/rollouts/methods/rollout.ts';
 import { connectedPeers, currentPayload, type GroveCommand, type Joined } from '../../operator/index.ts';
+import type { ServedNode } from '../../operator/served-node.ts';
 import {
   type Accepting,
   accepts,
@@ -54,6 +54,7 @@ async function changeGroves(parts: ControlSources, request: JoinRequest): Promis
 
 export async function foundAgain(
   parts: ControlSources,
+  memberStates: ServedNode['memberStates'],
   actor: RequestActor,
   {
     from,
@@ -61,7 +62,7 @@ export async function foundAgain(
     ...accepting
   }: Omit<Extract<GroveCommand, { type: 'found-again' }>, 'type'> = {},
 ): Promise<SettledRequest> {
-  const leader = accepts(accepting, 'leader-heard') ? null : await heardLeader(parts);
+  const leader = accepts(accepting, 'leader-heard') ? null : await heardLeader(parts, memberStates);
   if (leader !== null) return leaderHeard(leader);
   const request = { requestId: nanoid(), actor, from, keepsLeader };
   const founded = await new Promise<SettledRequest>((resolve, reject) => {
@@ -108,14 +109,17 @@ async function takeTurns(work: Iterator<void>): Promise<void> {
 
 // g[impl membership.found-again]
 /** The leader, if it is linked with this node or its reports arrive over other members. */
-async function heardLeader(parts: ControlSources): Promise<{ readonly label: string } | null> {
+async function heardLeader(
+  parts: ControlSources,
+  memberStates: ServedNode['memberStates'],
+): Promise<{ readonly label: string } | null> {
   const payload = currentPayload(parts);
   const leader = payload?.members.find(({ fp }) => fp === payload.leader_fp);
   if (leader === undefined || leader.fp === parts.ownFingerprint) return null;
   const linked = connectedPeers(parts);
   const link = linked.get(leader.fp);
   if (link !== undefined) return (await isAlive(parts, link)) ? leader : null;
-  const { state } = rolloutOf(parts).members.find(({ fingerprint }) => fingerprint === leader.fp) ?? {};
+  const { state } = memberStates().find(({ fingerprint }) => fingerprint === leader.fp) ?? {};
   return linked.size > 0 && state !== undefined && answering.includes(state) ? leader : null;
 }
 

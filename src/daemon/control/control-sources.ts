@@ -1,10 +1,10 @@
 /** The parts of a node that the daemon reads for its status, and uses for commands. */
-import type { DeployView } from '../../deploy/method.ts';
 import type { Problem, RefusedMachine } from '../../operator/index.ts';
+import type { NodeView } from '../../operator/node-view.ts';
 import type { LinkTransport } from '../../ports/index.ts';
 import type { InvitedDials } from './invited-dials.ts';
 
-export interface ControlSources extends DeployView {
+export interface ControlSources extends NodeView {
   /** By the node's wall clock, in milliseconds. */
   readonly startedMs: number;
   /** Repeats the dial of `grove invite --at`. */

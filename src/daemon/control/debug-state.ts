@@ -2,7 +2,7 @@
  * The internal state of a node for a bug report: versions, configuration, actors and counters, without any secret.
  */
 import { release } from 'node:os';
-import type { DeploySystem } from '../../deploy/system.ts';
+import type { GroveSystem } from '../../../actors/index.ts';
 import type { FeedBroadcaster } from '../../inspector/index.ts';
 import { type DebugReport, packageVersion } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
@@ -10,7 +10,7 @@ import type { Endpoint } from '../../transport/index.ts';
 import { systemClock } from '../system-ports.ts';
 
 interface DebugParts {
-  readonly system: DeploySystem;
+  readonly system: GroveSystem;
   readonly endpoint: Endpoint;
   readonly configuration: { readonly [setting: string]: Json };
   /** The feed of the inspector if it runs, because it contains earlier events. */

@@ -1,6 +1,6 @@
 /** Keeps the errors of the host program's callbacks and log away from the node. */
 import { throwUncaught } from '../../../actors/index.ts';
-import type { NodeLog } from '../log.ts';
+import type { NodeLog } from '../../ports/index.ts';
 import { systemClock } from '../system-ports.ts';
 
 // i[impl library.callbacks]

@@ -1,7 +1,8 @@
 /** The memory of a notifier: what was told, and what is due. It reads the node and the store, and leaves the decisions to `src/deploy/rollouts/rules/findings`. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { whenStoreFails } from '../../../actors/index.ts';
+import { noteOf, whenStoreFails } from '../../../actors/index.ts';
+import type { DeployView } from '../../deploy/method.ts';
 import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
 import { leaderHeardMs, leaderSilentMs } from '../../deploy/rollouts/methods/rollout-sentences.ts';
 import {
@@ -25,15 +26,12 @@ import { runningTrialSummary } from '../../deploy/trials/methods/trial-view.ts';
 import { trialsNote } from '../../deploy/trials/ports/trial-notes.ts';
 import { ownHostname } from '../../files/index.ts';
 import { connectedPeers, currentPayload, type ServedNode } from '../../operator/index.ts';
-import { declareNote } from '../../ports/index.ts';
+import { declareNote, type NodeLog } from '../../ports/index.ts';
 import { assert, listedApp } from '../../protocol/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
-import type { NodeLog } from '../log.ts';
-import { noteOf } from '../stored-note.ts';
 
 export const notifierNote = declareNote<NotifierNotes | null>('notifier', null);
 
-export interface AlertParts extends Pick<ControlSources, 'system' | 'store' | 'clock'> {
+export interface AlertParts extends Pick<DeployView, 'system' | 'store' | 'clock'> {
   readonly served: Pick<ServedNode, 'ownFingerprint' | 'status'>;
   readonly log: NodeLog;
 }

@@ -7,8 +7,9 @@
 
 import { assign, raise, setup } from 'xstate';
 import { expectType, unprovidedAction, unprovidedActor } from '../../../machines/index.ts';
-import { graceSecondsDefault } from '../../deploy/rules.ts';
 import { backOffMs } from '../../protocol/index.ts';
+
+export const graceSecondsDefault = 300;
 
 export interface NotifierContext {
   /** Posts that have failed in a row. */

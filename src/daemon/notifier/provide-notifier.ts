@@ -1,15 +1,19 @@
 /** Gives the notifier's chart its IO. The URL is a secret, so it stays in these closures, and out of every context and event. */
 
 import type { ActorRefFrom } from 'xstate';
-import { callbackActor, whenStoreFails } from '../../../actors/index.ts';
+import { callbackActor, noteOf, whenStoreFails } from '../../../actors/index.ts';
 import { sendFrom } from '../../../machines/index.ts';
-import { graceSecondsDefault } from '../../deploy/rules.ts';
 import { hashOf } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { problemOf } from '../../protocol/index.ts';
-import { noteOf } from '../stored-note.ts';
 import { type AlertParts, AlertState, notifierNote } from './alert-state.ts';
-import { type NewsLooked, notifierDelays, notifierMachine, type PostEnded } from './notifier-machine.ts';
+import {
+  graceSecondsDefault,
+  type NewsLooked,
+  notifierDelays,
+  notifierMachine,
+  type PostEnded,
+} from './notifier-machine.ts';
 import { postMessage } from './post-message.ts';
 
 export interface NotifyOptions {

@@ -1,6 +1,6 @@
 /** Opens the node's one endpoint, and says what is missing from it. */
 import type { Problem } from '../../operator/index.ts';
-import type { Signer } from '../../ports/index.ts';
+import type { NodeLog, Signer } from '../../ports/index.ts';
 import { parseAddress, problemOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../../store/index.ts';
 import {
@@ -12,7 +12,6 @@ import {
 } from '../../transport/index.ts';
 import { DefaultListening } from '../default-listening.ts';
 import { readToken } from '../enrol-node.ts';
-import type { NodeLog } from '../log.ts';
 import type { OpenParts } from '../open-parts.ts';
 import { ipv4Problems } from '../problems/ipv4-problem.ts';
 import { listenUnset } from '../settings-table.ts';

@@ -1,6 +1,10 @@
 /** Serves operators and new machines on the endpoint: their keys, the methods, and the feeds of the page. */
 
 import { whenStoreFails } from '../../../actors/index.ts';
+import type {
+  DefinitionsDirectory,
+  DefinitionsOutcome,
+} from '../../deploy/apps/methods/definitions-directory.ts';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import { ownHostname } from '../../files/index.ts';
@@ -15,11 +19,10 @@ import {
   refuse,
   serveOperators,
 } from '../../operator/index.ts';
+import type { NodeLog } from '../../ports/index.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { debugState } from '../control/debug-state.ts';
 import { suspendOutdatedCopy } from '../copy-mark.ts';
-import type { DefinitionsDirectory, DefinitionsOutcome } from '../definitions-directory.ts';
-import type { NodeLog } from '../log.ts';
 import { methods } from '../methods/index.ts';
 import { offerFeeds } from '../node-inspector.ts';
 import { keepLocalKey } from '../node-keys.ts';

@@ -1,13 +1,15 @@
 /** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
 
-import { currentPayload, type Dismissed, type Problem, type UndoneVersion } from '../../operator/index.ts';
+import { currentPayload, method, type Problem, result } from '../../operator/index.ts';
 import type { NodeView } from '../../operator/node-view.ts';
+import type { Dismissed, UndoneVersion } from '../../operator/results.ts';
 import type { ReplacedRow } from '../../ports/index.ts';
 import {
   exposesGroveKey,
   type LostChanges,
   parseTimestamp,
   problemOf,
+  refusalOf,
   refuseField,
   shortFingerprint,
   shortHash,
@@ -19,6 +21,16 @@ import { dismissLoss } from './storage.ts';
 
 /** A wanted payload arrives within this time, and often shows that nothing was lost. */
 const claimQuietMs = 5_000;
+
+export const undoneMethods = {
+  /** Versions that members had and that the grove went on without. */
+  '/grove/undone': method({
+    role: 'read',
+    result: result<readonly UndoneVersion[]>(),
+    run: ({ node }) =>
+      currentPayload(node) === null ? refusalOf('no-grove') : { ok: true, value: undoneVersions(node) },
+  }),
+};
 
 export function undoneVersions(parts: NodeView): readonly UndoneVersion[] {
   const { system, store, clock } = parts;

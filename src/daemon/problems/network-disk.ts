@@ -1,8 +1,8 @@
 /** Notices a data directory on a network file system, whose locks and flushes SQLite cannot rely on. */
 import { diskOf } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
+import type { NodeLog } from '../../ports/index.ts';
 import { problemOf } from '../../protocol/index.ts';
-import type { NodeLog } from '../log.ts';
 
 // i[impl daemon.network-disk]
 /** A problem until the next start, because the directory of a running node stays where it is. */

@@ -1,6 +1,5 @@
 /** What a node knows of who can be dialled, for `status`, `doctor` and invites. */
 
-import { delay } from '../../../actors/index.ts';
 import {
   type Advice,
   connectedPeers,
@@ -8,12 +7,10 @@ import {
   type PeerStatus,
   type Problem,
 } from '../../operator/index.ts';
-import type { NodeView } from '../../operator/node-view.ts';
 import {
   type BookRow,
   hasAnswered,
   isBehindNat,
-  isPrivateAddress,
   mayHavePassedNat,
   parseAddress,
   parseTimestamp,
@@ -25,8 +22,6 @@ import type { ControlSources } from '../control/control-sources.ts';
 
 /** After a link came up, the two nodes exchange addresses and try each other's peers within this time. */
 const settledMs = 10_000;
-const namedWithinMs = 5_000;
-const lookEveryMs = 100;
 
 // i[impl nat.dialled]
 /** Since the start of this node. */
@@ -48,30 +43,6 @@ export function reachOf(row: BookRow | undefined): Pick<PeerStatus, 'reached_at'
   // A member that has just joined names its own addresses only after a moment.
   const lacksLinkCount = row !== undefined && row.direction !== null && row.links === null;
   return isBehindNat(row) && !lacksLinkCount ? { behind_nat: true } : {};
-}
-
-// g[impl enrolment.reachable]
-/** On the leader. A hub that was invited with `--at` and dialled the leader first is linked, and so no dial ever reaches it. */
-export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'given_at'> {
-  if (row === undefined || row.lastConnectedAt === null) return {};
-  const given = row.addresses.flatMap(({ address, source }) => (source === 'configured' ? [address] : []));
-  const given_at = given.find((address) => !isPrivateAddress(address)) ?? given[0];
-  return given_at === undefined ? {} : { given_at };
-}
-
-// g[impl enrolment.reachable]
-/** Resolves when each hub that has just joined has named its own addresses, which takes it two seconds. */
-export async function hubsNamedAddresses(parts: NodeView): Promise<void> {
-  if (parts.system.membership?.role !== 'leader') return;
-  const isAwaited = (row: BookRow) =>
-    row.direction !== null &&
-    row.links === null &&
-    parts.clock.now() - (parseTimestamp(row.lastConnectedAt ?? '') ?? 0) < namedWithinMs &&
-    (hasAnswered(row) || givenAddressOf(row).given_at !== undefined);
-  for (let waitedMs = 0; waitedMs < namedWithinMs; waitedMs += lookEveryMs) {
-    if (!Object.values(knownAddresses(parts)).some(isAwaited)) return;
-    await delay(parts.clock, lookEveryMs);
-  }
 }
 
 // i[impl nat.ways-out]

@@ -1,9 +1,8 @@
 /** What a disk has done to this node or to a member, and the leader's dismissal of a member's loss. */
 
 import { dismissedLossesNote } from '../../../actors/index.ts';
-import { openHealing } from '../../deploy/apps/actors/healed-apps.ts';
 import { currentPayload, type Dismissed, knownReports, type Problem } from '../../operator/index.ts';
-import { lostWritesNote } from '../../ports/index.ts';
+import { type Healing, lostWritesNote } from '../../ports/index.ts';
 import {
   describeLostParts,
   healingOf,
@@ -20,7 +19,8 @@ const shownMs = 7 * 24 * 60 * 60_000;
 const membersMax = 10;
 
 // g[impl healing.told]
-export function storageProblems(parts: ControlSources): readonly Problem[] {
+/** `ownHealing`: this node's last healing, with what is still lost. */
+export function storageProblems(parts: ControlSources, ownHealing: () => Healing | null): readonly Problem[] {
   const { system, store, clock } = parts;
   const { membership, revoked, rejoinRoute = null } = system.supervisor.getSnapshot().context;
   const { disk, access, unwritable, unrecorded, damage } = store.care.condition();
@@ -49,7 +49,7 @@ export function storageProblems(parts: ControlSources): readonly Problem[] {
     lost: healing.lostCount > 0 ? describeLostParts(healing) : null,
   });
   if (membership?.role !== 'leader') {
-    const own = openHealing(store);
+    const own = ownHealing();
     if (own === null || !isRecent(own)) return problems;
     return [...problems, problemOf('store-healed', factsOf({ ...own, lostCount: own.lost.length }), null)];
   }

@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type MethodOutcome, refuse } from '../../operator/index.ts';
+import type { NodeLog } from '../../ports/index.ts';
 import type { Json, Refusal, Result } from '../../protocol/types.ts';
-import type { NodeLog } from '../log.ts';
 import type { ResultOf } from '../methods/index.ts';
 import type { ReloadableNode } from '../node.ts';
 import { settingRows, valueIn } from '../settings-table.ts';

@@ -1,7 +1,6 @@
 /** Runs local apps: their commands, rendered files, signals, restarts and secrets. */
 
 export type { ClosableChanges } from './changes/app-changes.ts';
-export { modeInSeal } from './changes/contents.ts';
 export * from './definitions/app-signers.ts';
 export { assignedDefinition, followedBy, windowOfApp } from './definitions/assigned-definitions.ts';
 export * from './definitions/check-apps.ts';
@@ -40,10 +39,10 @@ export { awaitFileAnswer, followPulse, hasPulse, pulseMs, startPulse } from './h
 export { createHookRunner } from './host/hook-runner.ts';
 export { openAppChanges, openLedger, readIfThere } from './host/journal-directory.ts';
 export { KeptFiles, markOf } from './host/kept-files.ts';
-export { killLeftovers, runsCommand, signalQuietly } from './host/leftover-processes.ts';
+export { killLeftovers, runsCommand } from './host/leftover-processes.ts';
 export { proxyVariables } from './host/proxy-variables.ts';
-export { comparedTexts, isShutOff, readMadeFrom } from './host/render-file.ts';
-export { isOpen, ownFiles, type TargetFiles, type WantedFile } from './host/replace-file.ts';
+export { comparedTexts } from './host/render-file.ts';
+export { ownFiles, type TargetFiles, type WantedFile } from './host/replace-file.ts';
 export { pathsOf, sharesAmong, waitForShares } from './host/shares.ts';
 export { systemCalls } from './host/system-calls.ts';
 export { namedZone, systemTimeZone } from './host/time-zones.ts';

@@ -27,7 +27,6 @@ export const diagnosisLineBytesMax = 32_768;
 export const diagnosisRouteMax = 16;
 const failureCharactersMax = 512;
 const challengeCharactersMax = 64;
-
 /** An operator waits for the output, so a longer time-out of `diagnose` is cut to this one. */
 export const diagnoseTimeoutMsMax = 60_000;
 

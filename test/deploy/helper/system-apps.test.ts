@@ -2,13 +2,14 @@
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { createAppPorts } from '../../../src/daemon/app-ports.ts';
 import { silentNodeLog } from '../../../src/daemon/log.ts';
 import { startNode } from '../../../src/daemon/node.ts';
-import { inSandbox } from '../../../src/daemon/sandbox.ts';
+import { systemClock } from '../../../src/daemon/system-ports.ts';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
 import { listApps } from '../../../src/deploy/apps/methods/app-views.ts';
 import { performOn, portOf } from '../../../src/deploy/helper/index.ts';
+import { createAppPorts } from '../../../src/deploy/helper/node/app-ports.ts';
+import { inSandbox } from '../../../src/deploy/helper/node/sandbox.ts';
 import type { ChangeOutcome } from '../../../src/deploy/ports.ts';
 import { loadUserKey } from '../../../src/operator/index.ts';
 import { ctl } from '../../cli/ctl.ts';
@@ -205,7 +206,13 @@ describe('in the sandbox', () => {
   const advice = /sandbox.*`user: root`/;
 
   async function failureOf(fields: object): Promise<string> {
-    const ports = createAppPorts(dataDir, 'ab'.repeat(32), silentNodeLog);
+    const ports = createAppPorts({
+      dataDir,
+      fingerprint: 'ab'.repeat(32),
+      log: silentNodeLog,
+      clock: systemClock,
+      environment: process.env,
+    });
     onTestFinished(() => ports.close());
     const definition = appDefinitionSchema.parse({ app: 'web', ...fields });
     const news = { reason: 'run', groveSeq: null, changes: [], stamp: null, isAfterFailure: false } as const;

@@ -36,6 +36,17 @@ export function markAppsRestored(store: Store, at: string): readonly string[] {
   return apps;
 }
 
+/** The part of the apps in the watch for copies of the data directory. */
+export function copiedAppsOf(store: Store) {
+  return {
+    isRestored: (seq: number) => {
+      const restore = store.note(restoreNote);
+      return restore?.seq === seq && restore.greeting === undefined && restore.copiedApps === undefined;
+    },
+    markCopied: (at: string, seq: number) => markAppsCopied(store, at, seq),
+  };
+}
+
 // g[impl restore.copied]
 /** Unlike a restore, this makes no app run, because the node may only have moved. */
 export function markAppsCopied(store: Store, at: string, seq: number): void {

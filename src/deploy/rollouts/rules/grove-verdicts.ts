@@ -2,11 +2,11 @@
 
 import {
   assignedApps,
+  conflictsOf,
   detailsOf,
   fingerprintOfKey,
   groveKeyOf,
   healingOf,
-  identityConflictMs,
   isFailing,
   isLossDismissed,
   isMesh,
@@ -180,21 +180,6 @@ function presenceOf(grove: GroveEvidence, fingerprint: string, loss: Loss | null
     ...known,
     loss: { sinceMs, knownMs, hasLeft: false, isPresumed: seenMs === null || heard?.isRelayed === true },
   };
-}
-
-// g[impl report.conflicts]
-/** Members whose key two processes use, as this node saw it (`own`), as others report it, or as their reports show it. */
-export function conflictsOf(
-  known: RelayState['known'],
-  own: readonly string[],
-  nowMs: number,
-): ReadonlySet<string> {
-  const conflicts = new Set(own);
-  for (const [fingerprint, { report, heardMs, clonedMs }] of known) {
-    if (clonedMs !== undefined && nowMs - clonedMs < identityConflictMs) conflicts.add(fingerprint);
-    if (nowMs - heardMs < identityConflictMs) for (const fp of detailsOf(report).conflicts) conflicts.add(fp);
-  }
-  return conflicts;
 }
 
 /** The neighbour that takes the member's reports towards the leader. */

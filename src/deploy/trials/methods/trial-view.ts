@@ -4,6 +4,7 @@ import { currentPayload } from '../../../operator/grove-view.ts';
 import { receivedMsOf } from '../../../operator/history-cache.ts';
 import type { HistoryEntry } from '../../../operator/index.ts';
 import { readHistory } from '../../../operator/read-history.ts';
+import type { Problem } from '../../../operator/served-node.ts';
 import { turnsOn } from '../../../operator/turns.ts';
 import {
   ctlStep,
@@ -13,6 +14,7 @@ import {
   listChanges,
   nextSteps,
   payloadView,
+  problemOf,
   refusalOf,
   refuse,
   run,
@@ -391,4 +393,20 @@ function keepsTriedValues(
   const offMs = verdict.state === 'off' ? verdict.sinceMs : null;
   const startedMs = receivedMsOf(store, trial.id) ?? 0;
   return seq >= trial.id || offMs === null || offMs + system.reporter.wallOffsetMs >= startedMs;
+}
+
+// g[impl trial.paused]
+/** On the leader: a trial that waits for an operator, while its members run other values than the rest. */
+export function pausedTrial(parts: DeployView): readonly Problem[] {
+  const progress = runningTrialSummary(parts);
+  const payload = currentPayload(parts);
+  if (progress?.state !== 'paused' || payload?.trial === undefined) return [];
+  return [
+    problemOf('trial-paused', {
+      subject: trialSubject(payload, payload.trial),
+      reason: progress.reason ?? '',
+      hasFailed: progress.verdict === 'failed',
+      hasMembers: payload.trial.members.length > 0,
+    }),
+  ];
 }

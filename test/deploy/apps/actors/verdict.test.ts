@@ -1,7 +1,7 @@
 /** Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole nodes. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { withFollowers } from '../../../../src/daemon/problems/reported-problems.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
+import { withFollowers } from '../../../../src/deploy/rollouts/methods/followers.ts';
 import { rolloutCountsOf, statusesOf } from '../../../../src/deploy/rollouts/methods/rollout.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, create, map, paramOf } from './app-fixture.ts';

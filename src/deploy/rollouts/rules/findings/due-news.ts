@@ -22,7 +22,6 @@ import {
   trialKey,
 } from './find-troubles.ts';
 
-export const graceSecondsDefault = 300;
 /** More than one report can name. A member that keeps reporting new names loses its oldest findings, without an all-clear. */
 const toldOfPlaceMax = 128;
 

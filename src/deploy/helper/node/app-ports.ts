@@ -1,22 +1,22 @@
 /** Creates the ports for apps: commands, files, signals and the key of the secrets. */
 
 import { resolve } from 'node:path';
-import type { DeployPorts } from '../deploy/actors/deploy-ports.ts';
-import { createAppActions, createHookRunner, KeptFiles, openAppChanges } from '../deploy/apps/index.ts';
-import { systemCopiesAt, systemFilesAt, untrustedPath } from '../deploy/helper/index.ts';
-import type { FileSeals } from '../deploy/ports.ts';
-import { openSecretBox } from '../keys/secret-box/index.ts';
-import type { NodeLog } from './log.ts';
-import { beFirstProcess } from './program/first-process.ts';
-import { helperProgram, SystemApps } from './system-apps.ts';
-import { systemClock } from './system-ports.ts';
+import { openSecretBox } from '../../../keys/secret-box/index.ts';
+import type { NodeLog } from '../../../ports/index.ts';
+import type { DeployPorts } from '../../actors/deploy-ports.ts';
+import { beFirstProcess } from '../../apps/host/first-process.ts';
+import { createAppActions, createHookRunner, KeptFiles, openAppChanges } from '../../apps/index.ts';
+import type { FileSeals } from '../../ports.ts';
+import { systemCopiesAt } from '../owners-copies.ts';
+import { systemFilesAt } from '../owners-files.ts';
+import { untrustedPath } from '../trusted-paths.ts';
+import { helperProgram, SystemApps, type SystemAppsOptions } from './system-apps.ts';
 
 /** Names the data directory for `seedling-ctl` when a command of an app runs it. */
 const dataDirectoryVariable = 'SEEDLING_DATA_DIR';
 
 export interface AppPorts {
-  readonly ports: Pick<DeployPorts, 'runner' | 'actions' | 'secrets' | 'verifier'> &
-    Pick<DeployPorts, 'changes'>;
+  readonly ports: Pick<DeployPorts, 'runner' | 'actions' | 'secrets' | 'verifier' | 'changes'>;
   /** What people had written into files that apps write. */
   readonly kept: KeptFiles;
   readonly system: SystemApps;
@@ -24,34 +24,32 @@ export interface AppPorts {
   close(): Promise<void>;
 }
 
-export function createAppPorts(
-  dataDir: string,
-  fingerprint: string,
-  log: NodeLog,
-  seals?: FileSeals,
-  helper?: string,
-): AppPorts {
+interface AppPortsOptions extends Omit<SystemAppsOptions, 'local' | 'shares' | 'warn'> {
+  readonly log: NodeLog;
+  readonly seals?: FileSeals;
+}
+
+export function createAppPorts(options: AppPortsOptions): AppPorts {
+  const { dataDir, fingerprint, log, clock, environment, seals } = options;
   // i[impl app.own-node]
   const added = { [dataDirectoryVariable]: resolve(dataDir) };
-  const runner = createHookRunner({ clock: systemClock, environment: process.env, node: fingerprint, added });
-  const first = beFirstProcess({ clock: systemClock, log, isOwnChild: runner.owns });
-  const kept = new KeptFiles(dataDir, systemClock.now);
-  const local = { runner, kept, path: process.env.PATH };
+  const runner = createHookRunner({ clock, environment, node: fingerprint, added });
+  const first = beFirstProcess({ clock, log, isOwnChild: runner.owns });
+  const kept = new KeptFiles(dataDir, clock.now);
+  const local = { runner, kept, path: environment.PATH };
   const changes = openAppChanges({
     ...local,
     ...(seals === undefined ? {} : { seals }),
     directory: dataDir,
-    now: systemClock.now,
-    systemCopiesAt: systemCopiesAt(systemClock, helperProgram()),
+    now: clock.now,
+    systemCopiesAt: systemCopiesAt(clock, helperProgram()),
     systemFilesAt: systemFilesAt(helperProgram()),
     untrustedPath,
     warn: (message, details) => log.warn(details, message),
   });
   const system = new SystemApps({
+    ...options,
     local: changes,
-    helper,
-    fingerprint,
-    dataDir,
     shares: seals && { seals, added },
     warn: (message) => log.warn({}, message),
   });

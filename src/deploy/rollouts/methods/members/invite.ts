@@ -1,11 +1,6 @@
 /** `/grove/invite` and `/grove/rename`: who is a member, and under which label. */
 
 import * as z from 'zod';
-
-import { hasSignedApps } from '../../deploy/apps/methods/signer-notes.ts';
-import { type DeployCall, method } from '../../deploy/method.ts';
-import { guardAndSubmit } from '../../deploy/rollouts/methods/publish/publish.ts';
-import type { Published } from '../../deploy/rollouts/methods/publish/results.ts';
 import {
   type AfterRemoval,
   afterRemoval,
@@ -28,10 +23,14 @@ import {
   refuseStranding,
   result,
   wantedVersion,
-} from '../../operator/index.ts';
-import { encodeInvite, printable, refusalOf, refuseField, usesLevels } from '../../protocol/index.ts';
-import type { Member, Refusal, Result } from '../../protocol/types.ts';
-import { fingerprintProblem, type Named, plainFingerprint } from '../../text/index.ts';
+} from '../../../../operator/index.ts';
+import { encodeInvite, printable, refusalOf, refuseField, usesLevels } from '../../../../protocol/index.ts';
+import type { Member, Refusal, Result } from '../../../../protocol/types.ts';
+import { fingerprintProblem, type Named, plainFingerprint } from '../../../../text/index.ts';
+import { hasSignedApps } from '../../../apps/methods/signer-notes.ts';
+import { type DeployCall, method } from '../../../method.ts';
+import { guardAndSubmit } from '../publish/publish.ts';
+import type { Published } from '../publish/results.ts';
 
 /** The fields of `Published` are there when the change also concerns groups or own values. */
 export interface Renamed extends MemberListChanged, AfterRemoval, Partial<Omit<Published, 'seq'>> {}

@@ -1,16 +1,16 @@
 /** The sources that this node should hold for others and lacks, and those of which only the leader has a copy. */
 
-import { assignedDefinition } from '../../deploy/apps/index.ts';
-import { fetchTroubleOf } from '../../deploy/files/actors/fetch-progress.ts';
-import { type Advice, currentPayload, knownReports, type Problem } from '../../operator/index.ts';
-import { appOfParam, appValues, problemOf, unheldSources } from '../../protocol/index.ts';
-import type { ControlSources } from '../control/control-sources.ts';
+import { type Advice, currentPayload, knownReports, type Problem } from '../../../operator/index.ts';
+import { appOfParam, appValues, problemOf, unheldSources } from '../../../protocol/index.ts';
+import { assignedDefinition } from '../../apps/index.ts';
+import type { DeployView } from '../../method.ts';
+import { fetchTroubleOf } from '../actors/fetch-progress.ts';
 
 const problemsMax = 10;
 
 // g[impl fetch.copies]
 /** A hub or a standby fetches after each publish, so it has a problem only when its fetch is stuck. Its own apps report theirs. */
-export function lackingSources(parts: ControlSources): readonly Problem[] {
+export function lackingSources(parts: DeployView): readonly Problem[] {
   const { sources, membership } = parts.system;
   const wanted = sources.wanted();
   return [...sources.named]
@@ -26,7 +26,7 @@ export function lackingSources(parts: ControlSources): readonly Problem[] {
 }
 
 // g[impl fetch.copies]
-export function singleCopyAdvice(parts: ControlSources): readonly Advice[] {
+export function singleCopyAdvice(parts: DeployView): readonly Advice[] {
   const { named, holdings } = parts.system.sources;
   if (named.size === 0) return [];
   const reports = [...knownReports(parts).known].flatMap(([fingerprint, { report }]) =>
@@ -44,7 +44,7 @@ export function singleCopyAdvice(parts: ControlSources): readonly Advice[] {
 }
 
 /** `site/ of kiosk`. */
-function nameOf(parts: ControlSources, sha256: string): string {
+function nameOf(parts: DeployView, sha256: string): string {
   const payload = currentPayload(parts);
   const app = payload && appValues(payload).find(({ value }) => value.includes(sha256));
   if (!app) return sha256;

@@ -5,13 +5,12 @@
 
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AppStore } from '../deploy/apps/ports/app-store.ts';
-import { replaceFileDurably } from '../files/index.ts';
-import { isSealedWith, readSecretKey, secretKeyFileName } from '../keys/secret-box/index.ts';
-import type { SecretBox } from '../ports/index.ts';
-import { errorText } from '../protocol/index.ts';
-import type { RecoveryFile } from '../store/index.ts';
-import type { NodeLog } from './log.ts';
+import { replaceFileDurably } from '../../../files/index.ts';
+import { isSealedWith, readSecretKey, secretKeyFileName } from '../../../keys/secret-box/index.ts';
+import type { NodeLog, SecretBox } from '../../../ports/index.ts';
+import { errorText } from '../../../protocol/index.ts';
+import type { RecoveryFile } from '../../../store/index.ts';
+import type { AppStore } from '../ports/app-store.ts';
 
 // g[impl healing.apps-key]
 export class AppsKey {

@@ -6,18 +6,18 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join, parse } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import type { RefusedFile } from '../deploy/apps/actors/live-apps.ts';
-import { anchorTemplates, parseDefinitionFile } from '../deploy/apps/index.ts';
-import { askApp } from '../deploy/apps/methods/ask-app.ts';
-import { type AppDefinition, definitionFileBytesMax } from '../deploy/apps/rules/index.ts';
-import { type InstalledApps, isSetAside } from '../deploy/helper/index.ts';
-import type { DeployView } from '../deploy/method.ts';
-import { fileReason, readTextFile } from '../files/index.ts';
-import type { Problem } from '../operator/index.ts';
-import { errorText, isName, printable, problemOf } from '../protocol/index.ts';
-import type { RequestActor } from '../protocol/types.ts';
-import { describeProblems, withoutQuote } from '../text/yaml/index.ts';
-import type { NodeLog } from './log.ts';
+import { fileReason, readTextFile } from '../../../files/index.ts';
+import type { Problem } from '../../../operator/index.ts';
+import type { NodeLog } from '../../../ports/index.ts';
+import { errorText, isName, printable, problemOf } from '../../../protocol/index.ts';
+import type { RequestActor } from '../../../protocol/types.ts';
+import { describeProblems, withoutQuote } from '../../../text/yaml/index.ts';
+import { type InstalledApps, isSetAside } from '../../helper/index.ts';
+import type { DeployView } from '../../method.ts';
+import type { RefusedFile } from '../actors/live-apps.ts';
+import { anchorTemplates, parseDefinitionFile } from '../index.ts';
+import { type AppDefinition, definitionFileBytesMax } from '../rules/index.ts';
+import { askApp } from './ask-app.ts';
 
 /** A helper that could not start comes back by itself, and a full disk gets room. Their definitions are then tried again. */
 export const definitionsRetryMs = 30_000;

@@ -1,17 +1,17 @@
 /** The daemon's port for signed definitions: it passes offers on, and watches root's list of signers. */
 import { accessSync, constants } from 'node:fs';
 import { dirname } from 'node:path';
+import { isCode } from '../../../files/index.ts';
+import { type ReportedSigners, readSignedApp, reportedSigners } from '../../../protocol/index.ts';
 import {
   assignedDefinition,
   definitionSchemas,
   followedBy,
   readAppSigners,
   watchFiles,
-} from '../deploy/apps/index.ts';
-import { type Answer, type Perform, problemOf } from '../deploy/helper/index.ts';
-import type { DefinitionVerifier, Offer, OfferAnswer } from '../deploy/ports.ts';
-import { isCode } from '../files/index.ts';
-import { type ReportedSigners, readSignedApp, reportedSigners } from '../protocol/index.ts';
+} from '../../apps/index.ts';
+import type { DefinitionVerifier, Offer, OfferAnswer } from '../../ports.ts';
+import { type Answer, type Perform, problemOf } from '../calls.ts';
 
 // g[impl signed.signers-change]
 export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: string): DefinitionVerifier {

@@ -5,55 +5,48 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { appSignersPath, definitionToJson } from '../deploy/apps/index.ts';
-import type { AppAsk, AppDefinition } from '../deploy/apps/rules/app-types.ts';
-import {
-  createHelperClient,
-  type HelperClient,
-  helperDirectoryDefault,
-  type InstalledApps,
-  InstalledAppsReader,
-  judgeSystemApp,
-  NotedOwners,
-  offerRequestOf,
-  openShareWorkers,
-  type Perform,
-  performOn,
-  portOf,
-  requestOf,
-  SignedApps,
-  UserChanges,
-} from '../deploy/helper/index.ts';
-import type { MachineRules } from '../deploy/method.ts';
-import type { AppChanges, DefinitionVerifier, FileSeals, Offer } from '../deploy/ports.ts';
-import { packageRoot } from '../operator/index.ts';
-import type { HelperState, Host } from '../ports/index.ts';
-import type { Refusal } from '../protocol/types.ts';
+import { type Problem, packageRoot } from '../../../operator/index.ts';
+import type { Clock, HelperState, Host } from '../../../ports/index.ts';
+import { problemOf, type Refused } from '../../../protocol/index.ts';
+import type { Refusal } from '../../../protocol/types.ts';
+import { appSignersPath, definitionToJson } from '../../apps/index.ts';
+import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
+import type { AppChanges, DefinitionVerifier, FileSeals, Offer } from '../../ports.ts';
+import { type Perform, performOn, portOf } from '../calls.ts';
+import { helperDirectoryDefault } from '../helper.ts';
+import { createHelperClient, type HelperClient } from '../helper-client.ts';
+import { type InstalledApps, InstalledAppsReader } from '../installed-apps.ts';
+import { offerRequestOf, requestOf } from '../node-requests.ts';
+import { NotedOwners } from '../noted-owners.ts';
+import { openShareWorkers } from '../share-worker.ts';
+import { SignedApps } from '../signed-apps.ts';
+import { judgeSystemApp, UserChanges } from '../user-changes.ts';
 import { createDefinitionVerifier } from './definition-verifier.ts';
 import { DpkgWatch } from './dpkg-watch.ts';
 import { inSandbox, isSandboxed, sandboxDoubts } from './sandbox.ts';
-import { systemClock } from './system-ports.ts';
 
-interface SystemAppsOptions {
+export interface SystemAppsOptions {
   /** The port inside the node. */
   readonly local: AppChanges;
   /** The helper's socket. Absent: the node has no helper. */
   readonly helper?: string | undefined;
   readonly fingerprint: string;
+  readonly clock: Clock;
+  readonly environment: NodeJS.ProcessEnv;
   /** Where a node without a helper keeps its records of signed apps. */
-  readonly dataDir?: string;
-  /** The worker for network shares must use the same values as `local`. It runs only if both this and `dataDir` are set. */
-  readonly shares?:
+  readonly dataDir: string;
+  /** The worker for network shares must use the same values as `local`. Absent: none runs. */
+  readonly shares:
     | { readonly seals: FileSeals; readonly added: { readonly [name: string]: string } }
     | undefined;
-  readonly warn?: (message: string) => void;
+  readonly warn: (message: string) => void;
 }
 
 export function helperProgram(): string {
   return join(packageRoot(), 'dist/src/helper/seedling-helper.js');
 }
 
-export class SystemApps implements MachineRules {
+export class SystemApps {
   /** The port for all apps of the node. */
   readonly changes: AppChanges;
   readonly verifier: DefinitionVerifier;
@@ -69,54 +62,57 @@ export class SystemApps implements MachineRules {
   readonly #helper: HelperClient | null;
   readonly #owners: NotedOwners;
   readonly #users: UserChanges;
-  readonly #shares: ReturnType<typeof openShareWorkers> | null;
+  readonly #shares: ReturnType<typeof openShareWorkers> | undefined;
   readonly #usersDirectory: string;
-  readonly #isSandboxed = isSandboxed(process.env);
+  readonly #environment: NodeJS.ProcessEnv;
+  readonly #isSandboxed: boolean;
 
-  constructor({ local, helper, fingerprint, dataDir, shares, warn = () => {} }: SystemAppsOptions) {
+  constructor(options: SystemAppsOptions) {
+    const { clock, environment, local, helper, fingerprint, dataDir, shares, warn } = options;
+    this.#environment = environment;
+    this.#isSandboxed = isSandboxed(environment);
     const own = performOn(local);
     const changed = (silence: string | null) => {
       warn(silence ?? 'the root helper answers again');
       this.helperChanged();
       if (silence === null) this.helperAnswers();
     };
-    this.#helper = helper === undefined ? null : createHelperClient(helper, { clock: systemClock, changed });
+    this.#helper = helper === undefined ? null : createHelperClient(helper, { clock, changed });
     // Not in the data directory, which is closed to other users.
     const place = helper === undefined ? join('nodes', fingerprint.slice(0, 16)) : 'users';
     this.#usersDirectory = join(helperDirectoryDefault, place);
-    this.#owners = new NotedOwners(dataDir ?? this.#usersDirectory);
+    this.#owners = new NotedOwners(dataDir);
     this.#users = new UserChanges({
       owners: this.#owners,
       own,
       directory: this.#usersDirectory,
       program: helperProgram(),
       node: fingerprint,
-      environment: process.env,
+      environment,
     });
     const here: Perform = (call, hear) =>
       (call.request.definition.user === undefined ? own : this.#users.perform)(call, hear);
     this.#shares =
-      dataDir === undefined || shares === undefined
-        ? null
-        : openShareWorkers(here, shares.seals, systemClock, {
-            directory: dataDir,
-            usersDirectory: this.#usersDirectory,
-            program: helperProgram(),
-            node: fingerprint,
-            added: shares.added,
-          });
+      shares &&
+      openShareWorkers(here, shares.seals, clock, {
+        directory: dataDir,
+        usersDirectory: this.#usersDirectory,
+        program: helperProgram(),
+        node: fingerprint,
+        added: shares.added,
+      });
     const perform = this.#shares?.perform ?? here;
     const plain = this.#isSandboxed ? inSandbox(perform) : perform;
     this.#signed = new SignedApps({
-      directory: join(dataDir ?? this.#usersDirectory, 'signed-apps'),
-      environment: process.env,
+      directory: join(dataDir, 'signed-apps'),
+      environment,
       owners: this.#owners,
       perform,
       warn,
     });
     this.verifier = createDefinitionVerifier(
       this.#helper?.offer ?? this.#offerHere,
-      appSignersPath(process.env),
+      appSignersPath(environment),
     );
     const withoutHelper: Perform = (call, hear) =>
       call.request.definition.signed === undefined
@@ -138,10 +134,15 @@ export class SystemApps implements MachineRules {
       ? done({ ok: false, reason: 'it has no root helper' })
       : this.#helper.passRun(turn, done);
 
+  problems(): readonly Problem[] {
+    return this.helperState() === 'silent' ? [problemOf('helper-silent', null)] : [];
+  }
+
   helperState(): HelperState {
     return this.#helper?.state() ?? 'answering';
   }
 
+  /** Warnings about a definition. */
   doubts(definition: AppDefinition): readonly string[] {
     return this.#isSandboxed ? sandboxDoubts(definition) : [];
   }
@@ -161,6 +162,7 @@ export class SystemApps implements MachineRules {
     return this.#signed.take(offerRequestOf(offer), local && { path, definition: local }, hear);
   };
 
+  /** `present`: the app's definition on this node. */
   refuseAsk(
     app: string,
     ask: AppAsk,
@@ -171,21 +173,19 @@ export class SystemApps implements MachineRules {
     if (wanted?.user === undefined && present?.user === undefined) return null;
     if (this.#helper !== null) return this.#helper.installed().then((found) => mismatch(found, app, wanted));
     const occasion = { is: 'advance', noted: this.#owners.of(app) } as const;
-    const judged = wanted?.user === undefined ? null : judgeSystemApp(wanted, process.env, occasion);
+    const judged = wanted?.user === undefined ? null : judgeSystemApp(wanted, this.#environment, occasion);
     return typeof judged === 'string'
       ? { code: 'requirements_invalid', message: judged, details: { app } }
       : null;
   }
 
-  refuseKept({ name: app, user }: AppDefinition) {
+  /** Refuses if only root can read the app's overwritten files. */
+  refuseKept({ name: app, user }: AppDefinition): Refused | null {
     const isOwn = this.#helper === null && (user === 'root' || process.getuid?.() !== 0);
     if (user === undefined || isOwn) return null;
     const directory = join(this.#usersDirectory, user, 'overwritten', app);
     const message = `${app} is a system app, whose files the node does not read: root finds the copies in ${directory}`;
-    return {
-      ok: false,
-      reason: { code: 'requirements_invalid', message, details: { app, directory } },
-    } as const;
+    return { ok: false, reason: { code: 'requirements_invalid', message, details: { app, directory } } };
   }
 }
 

@@ -1,9 +1,9 @@
 /** Tells operators when the sandbox of the node's service is what stops an app, or hides what the app writes. */
 import { readFileSync } from 'node:fs';
-import type { AppDefinition } from '../deploy/apps/rules/app-types.ts';
-import { reportsDeniedRights } from '../deploy/apps/rules/index.ts';
-import type { Perform } from '../deploy/helper/index.ts';
-import type { ChangeOutcome } from '../deploy/ports.ts';
+import type { AppDefinition } from '../../apps/rules/app-types.ts';
+import { reportsDeniedRights } from '../../apps/rules/index.ts';
+import type { ChangeOutcome } from '../../ports.ts';
+import type { Perform } from '../calls.ts';
 
 const advice = 'give it `user: root` and apply it with sudo';
 const temporary = /(?:^|[\s"'=>])(\/(?:var\/)?tmp\/[^\s"';]*)/;

@@ -1,10 +1,6 @@
-/** The lists of members, peers, params and undone versions: the node's rows, with what deploying knows about each. */
+/** The lists of members, peers and params: the node's rows, with what deploying knows about each. */
 
-import { type DeployCaller, type DeployView, method } from '../../deploy/method.ts';
-import type { MemberStatus } from '../../deploy/rollouts/methods/results.ts';
-import { statusesOf } from '../../deploy/rollouts/methods/rollout.ts';
 import {
-  currentPayload,
   type LevelParam,
   type NamedMember,
   ownParams,
@@ -15,12 +11,12 @@ import {
   readLevel,
   readMembers,
   result,
-  type UndoneVersion,
-} from '../../operator/index.ts';
-import { refusalOf } from '../../protocol/index.ts';
-import type { Refusal, Result } from '../../protocol/types.ts';
-import { undoneVersions } from '../problems/changes-undone.ts';
-import { withFollowers } from '../problems/reported-problems.ts';
+} from '../../../../operator/index.ts';
+import type { Refusal, Result } from '../../../../protocol/types.ts';
+import { type DeployCaller, type DeployView, method } from '../../../method.ts';
+import { withFollowers } from '../followers.ts';
+import type { MemberStatus } from '../results.ts';
+import { statusesOf } from '../rollout.ts';
 
 /** A member's state in the lists of members and of peers. */
 export interface MemberProgress extends Pick<MemberStatus, 'state' | 'since' | 'text' | 'lost' | 'program'> {
@@ -62,13 +58,6 @@ export const listMethods = {
     result: result<readonly ListedParam[]>(),
     run: ({ node }: Pick<DeployCaller, 'node'>, { on, name }) =>
       on === undefined ? readOwnParams(node, name) : readLevel(node, on, name),
-  }),
-  /** Versions that members had and that the grove went on without. */
-  '/grove/undone': method({
-    role: 'read',
-    result: result<readonly UndoneVersion[]>(),
-    run: ({ node }) =>
-      currentPayload(node) === null ? refusalOf('no-grove') : { ok: true, value: undoneVersions(node) },
   }),
 };
 

@@ -2,13 +2,12 @@
  * Decides when the definitions of `apps_dir` are applied: when the apps begin to run, and again where an earlier try was refused.
  * The directory's record outlives this actor, so `reload` calls it directly, and gets its answer also while the actor is replaced.
  */
-import { callbackActor } from '../../actors/index.ts';
-import type { DeployView } from '../deploy/method.ts';
-import type { DeploySystem } from '../deploy/system.ts';
-import type { Clock } from '../ports/index.ts';
+import { callbackActor } from '../../../../actors/index.ts';
+import type { Clock, NodeLog } from '../../../ports/index.ts';
+import type { SystemApps } from '../../helper/node/system-apps.ts';
+import type { DeployView } from '../../method.ts';
+import type { DeploySystem } from '../../system.ts';
 import { type DefinitionsDirectory, definitionsRetryMs } from './definitions-directory.ts';
-import type { NodeLog } from './log.ts';
-import type { SystemApps } from './system-apps.ts';
 
 interface DefinitionsParts {
   readonly definitions: DefinitionsDirectory;

@@ -1,21 +1,23 @@
 /** Files with a secret that every user can read. An earlier release wrote them, or somebody has opened them since. */
-import { isOpen, isShutOff, modeInSeal, readMadeFrom } from '../../deploy/apps/index.ts';
-import type { DeployNodeStore } from '../../deploy/store/index.ts';
-import type { Problem } from '../../operator/index.ts';
-import { problemOf } from '../../protocol/index.ts';
+import type { Problem } from '../../../operator/index.ts';
+import { problemOf } from '../../../protocol/index.ts';
+import type { DeployStore } from '../../ports.ts';
+import { modeInSeal } from '../changes/contents.ts';
+import { isShutOff, readMadeFrom } from './render-file.ts';
+import { isOpen } from './replace-file.ts';
 
 const filesMax = 10;
 
 // i[impl app.open-secret]
 /** A directory above such a file may shut other users out. A report must touch no file, so the directories are looked at in the background. */
 export class OpenSecrets {
-  readonly #store: DeployNodeStore;
+  readonly #store: DeployStore;
   readonly #changed: () => void;
   /** By the target of each file with an open mode. Undefined before the first look. */
   #isReadable = new Map<string, boolean | undefined>();
   readonly #looking = new Set<string>();
 
-  constructor(store: DeployNodeStore, changed: () => void) {
+  constructor(store: DeployStore, changed: () => void) {
     this.#store = store;
     this.#changed = changed;
   }
@@ -45,7 +47,7 @@ export class OpenSecrets {
 }
 
 /** By the node's records. A definition that names an open mode has chosen it. */
-function openFiles({ apps }: DeployNodeStore) {
+function openFiles({ apps }: DeployStore) {
   return (apps.appsCount() === 0 ? [] : apps.apps()).flatMap(({ definition: { name, params, render } }) => {
     if (!params.some(({ secret }) => secret)) return [];
     const meant = render.filter(({ mode }) => mode === null || !isOpen(Number.parseInt(mode, 8)));

@@ -4,9 +4,9 @@
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
-import { signalQuietly, systemCalls } from '../../deploy/apps/index.ts';
-import type { Clock } from '../../ports/index.ts';
-import type { NodeLog } from '../log.ts';
+import type { Clock, NodeLog } from '../../../ports/index.ts';
+import { signalQuietly } from './leftover-processes.ts';
+import { systemCalls } from './system-calls.ts';
 
 const lookMs = 1_000;
 /** Time for other processes of the container to end after SIGTERM. */
