@@ -4,8 +4,8 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { startNode } from '../../src/daemon/index.ts';
-import type { NodeControl } from '../../src/daemon/library/checked-control.ts';
 import { followedBy } from '../../src/deploy/apps/index.ts';
+import type { GroveCommand } from '../../src/operator/index.ts';
 import { packageVersion } from '../../src/operator/index.ts';
 import {
   appOfParam,
@@ -135,10 +135,7 @@ async function foundFleet(dataDir: string, sites: readonly PayloadSigner[]): Pro
   ]);
 }
 
-async function execute(
-  dataDir: string,
-  commands: readonly Parameters<NodeControl['execute']>[0][],
-): Promise<Status> {
+async function execute(dataDir: string, commands: readonly GroveCommand[]): Promise<Status> {
   const node = await startNode({ dataDir, listen: ['127.0.0.1:0'] });
   try {
     for (const command of commands) {
