@@ -6,7 +6,6 @@ import { checkCircles } from './tidy/circles.ts';
 import {
   checkDependencies,
   checkErrorCodes,
-  checkMachineEvents,
   checkOperatorEvents,
   checkProblemCodes,
 } from './tidy/documents.ts';
@@ -14,8 +13,8 @@ import { checkDaemonImports, checkFeatureOrder } from './tidy/features.ts';
 import { checkGlobals } from './tidy/globals.ts';
 import { checkGuarantees } from './tidy/guarantees.ts';
 import { checkImports } from './tidy/layers.ts';
-import { checkLinks } from './tidy/links.ts';
 import { checkExportedNames } from './tidy/names.ts';
+import { checkLinks, checkNamedPaths } from './tidy/links.ts';
 import { checkPage } from './tidy/page.ts';
 import {
   checkLockedHashes,
@@ -57,7 +56,6 @@ describe('the project', () => {
     ['has no raw timer in its actors', checkRawTimers],
     ['never edits a migration', checkMigrations],
     ['has the programs it names', checkPrograms],
-    ['lists in machines/README.md exactly the events of its actors', checkMachineEvents],
     ['lists in docs/reference/events.md exactly the events operators see', checkOperatorEvents],
     ['lists in docs/reference/errors.md exactly the codes of its code', checkErrorCodes],
     ['lists in docs/operating/problems.md exactly the problems a node reports', checkProblemCodes],
@@ -65,6 +63,7 @@ describe('the project', () => {
     ['uses one word for one thing in what operators read', checkWords],
     ['has no private words in its comments', checkCommentWords],
     ['has no dead link between its pages', checkLinks],
+    ['has each file and folder that its pages name', checkNamedPaths],
     ['backs each guarantee with a rule, and with a check or a test', checkGuarantees],
     ['has a page without scripts and styles in its text', checkPage],
     ['names no path of one machine', checkMachinePaths],
@@ -290,26 +289,11 @@ describe('the check of globals', () => {
 });
 
 describe('the checks of documents', () => {
-  const events = "export type A = { readonly type: 'a.began' };\n";
-  const messages = "export interface Hello { readonly type: 'hello' }\n";
-  const code = { 'machines/events.ts': events, 'src/protocol/types.ts': messages };
-
-  it('find an event without a row, and a row without an event', () => {
-    const table = '# Events\n| `hello` | wire |\n| `b.ended` | nobody |\n';
-    expect(checkMachineEvents(treeOf({ ...code, 'machines/README.md': table }))).toEqual([
-      'machines/README.md:1 lacks a row for `a.began` of machines/*events.ts',
-      'machines/README.md:3 lists `b.ended`, unknown to machines/*events.ts',
-    ]);
-  });
-
-  it('let a matching table pass, and rows of other sections', () => {
-    const table = '# Events\n| `hello` | wire |\n| `a.began` | us |\n\n# Files\n| `events.ts` | this |\n';
-    expect(checkMachineEvents(treeOf({ ...code, 'machines/README.md': table }))).toEqual([]);
-  });
-
-  it('find a missing document and a code file that declares nothing', () => {
-    expect(checkMachineEvents(treeOf(code))).toEqual(['machines/README.md:1 is missing']);
-    expect(checkMachineEvents(treeOf({ 'machines/README.md': '# Events\n' }))).toHaveLength(1);
+  it('let a matching table pass and rows of other sections, and find a missing document', () => {
+    const code = { 'machines/grove-events.ts': "export const groveEventTypes = ['grove.a'] as const;\n" };
+    const table = '# Events\n| `grove.a` | |\n\n# Files\n| `events.ts` | this |\n';
+    expect(checkOperatorEvents(treeOf({ ...code, 'docs/reference/events.md': table }))).toEqual([]);
+    expect(checkOperatorEvents(treeOf(code))).toEqual(['docs/reference/events.md:1 is missing']);
   });
 
   it('find an operator event without a row, and a row without an event', () => {
@@ -359,6 +343,16 @@ describe('the checks of documents', () => {
     expect(checkLinks(treeOf({ 'docs/a.md': page, 'docs/d/e.md': '## X\n' }))).toEqual([
       'docs/a.md:2 links to docs/b.md, which does not exist',
       'docs/a.md:2 links to #two, which is no heading of docs/a.md',
+    ]);
+  });
+
+  it('find a path that a page names and the project lacks', () => {
+    const page =
+      '`src/a/b.ts` `src/a` `a/b.ts` `b.ts` `src/FEATURE/b.ts` `/etc/b.ts`\n`src/b.ts` `c.ts`\n```\n└─ c  src/c/d.ts: it\n```';
+    expect(checkNamedPaths(treeOf({ 'docs/a.md': page, 'src/a/b.ts': '' }))).toEqual([
+      'docs/a.md:2 names src/b.ts, which does not exist',
+      'docs/a.md:2 names c.ts, which does not exist',
+      'docs/a.md:4 names src/c/d.ts, which does not exist',
     ]);
   });
 

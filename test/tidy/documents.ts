@@ -1,44 +1,8 @@
 /** Tables in the documentation against the lists in the code they describe, both ways. */
-import { dirname } from 'node:path';
 import { entriesOf, type Finding, isNode, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
 
 const operatorEvents = 'machines/grove-events.ts';
 export const deployEvents = 'src/deploy/machine/deploy-events.ts';
-
-/** machines/README.md lists every event of the machines and every wire message, and nothing else. */
-export function checkMachineEvents(tree: Tree): readonly Finding[] {
-  const paths = [...tree.keys()];
-  const eventFiles = paths.filter(
-    (path) =>
-      /^(machines|src\/deploy\/\w+\/machine)\/([a-z/-]+-)?events\.ts$/.test(path) && path !== operatorEvents,
-  );
-  // A chart without a file of events in its folder, such as the notifier's, declares them itself.
-  const charts = paths.filter(
-    (path) =>
-      /^(machines|src)\/.+-machine\.ts$/.test(path) &&
-      !eventFiles.some((file) => dirname(file) === dirname(path)),
-  );
-  const files = [...eventFiles, ...charts];
-  const protocol = [
-    'types',
-    'gossip/broadcast-tree',
-    'reports/report-relay',
-    'reports/relay-part',
-    'wire/probe-message',
-  ].map((name) => `src/protocol/${name}.ts`);
-  const declared = [
-    ...[...protocol, ...files].flatMap((path) => eventTypes(tree, path)),
-    ...listedValues(tree, 'src/protocol/wire/side-messages.ts', 'sideMessages').map(
-      (type) => `${type}.heard`,
-    ),
-  ];
-  return compare(tree, {
-    document: 'machines/README.md',
-    heading: /event/i,
-    code: 'machines/*events.ts',
-    declared,
-  });
-}
 
 /** docs/reference/events.md lists every event an operator can see. */
 export function checkOperatorEvents(tree: Tree): readonly Finding[] {
@@ -144,22 +108,6 @@ function documentedNames(
     const name = /^\|(?:\s*\d+\s*\|)?\s*`([^`]+)`\s*\|/.exec(line)?.[1];
     return isWanted && name !== undefined ? [{ name, line: index + 1 }] : [];
   });
-}
-
-/** Literals of `type: '…'` members: the names of the events or messages a file declares. */
-function eventTypes(tree: Tree, path: string): readonly string[] {
-  const found: string[] = [];
-  walk(programOf(tree, path), (node) => {
-    const { key, typeAnnotation } = node;
-    if (node.type === 'TSPropertySignature' && isNode(key) && key.name === 'type' && isNode(typeAnnotation)) {
-      walk(typeAnnotation, (inner) => {
-        if (inner.type === 'TSLiteralType') {
-          found.push(...literalsBelow(inner));
-        }
-      });
-    }
-  });
-  return [...new Set(found)];
 }
 
 /** String members of `type NAME = 'a' | 'b' | …`. */

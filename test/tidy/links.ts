@@ -1,4 +1,4 @@
-/** Links between the project's own pages lead somewhere. */
+/** The links of the project's own pages, and the paths that they name, lead somewhere. */
 import { posix } from 'node:path';
 import { type Finding, lineAt, type Tree } from './tree.ts';
 
@@ -14,6 +14,26 @@ export function checkLinks(tree: Tree): readonly Finding[] {
         const complaint = /^[a-z]+:/.test(target) ? null : judge(tree, path, target);
         return complaint === null ? [] : [`${path}:${lineAt(text, match.index)} ${complaint}`];
       }),
+    );
+}
+
+/** A path below one of the project's folders, or a TypeScript file in backticks. */
+const pathPattern =
+  /(?<=[`( ])(?:src|machines|actors|migrations|scripts|test|bench|docs|packaging)\/[\w./@*-]*[\w*]|(?<=`)\w[\w./-]*\.tsx?(?=`)/g;
+
+/** A page may leave out the beginning of a path. A path with capitals or `*` is a pattern, and the changelog speaks of earlier releases. */
+export function checkNamedPaths(tree: Tree): readonly Finding[] {
+  const paths = [...tree.keys()].map((path) => `/${path}/`);
+  const exists = (name: string) => paths.some((path) => path.includes(`/${name}/`));
+  return [...tree]
+    .filter(([path]) => path.endsWith('.md') && path !== 'CHANGELOG.md')
+    .flatMap(([path, text]) =>
+      [...text.replace(linkPattern, '').matchAll(pathPattern)]
+        .filter(([name]) => !/\*|\/[A-Z]+(?:\/|$)/.test(name) && !exists(name))
+        .map(
+          ({ 0: name, index, input }) =>
+            `${path}:${lineAt(input, index)} names ${name}, which does not exist`,
+        ),
     );
 }
 

@@ -165,6 +165,7 @@ export type TreeEvent =
       readonly membersRemoved: readonly string[];
     }
   | { readonly type: 'payload.stored'; readonly claim: Claim; readonly lineBytes: number }
+  /** The link delivered a payload that was stored already, and is pruned. */
   | { readonly type: 'payload.copied'; readonly linkId: string; readonly seq: number }
   /** The peer holds another payload under our number, and ours is kept. */
   | { readonly type: 'payload.forked'; readonly linkId: string; readonly version: VersionId }
@@ -174,8 +175,11 @@ export type TreeEvent =
   | { readonly type: 'patch.unreadable'; readonly linkId: string }
   | { readonly type: 'grove.left' }
   | { readonly type: 'announcements.due' }
+  /** An announced payload is still missing: request it from the next announcer. */
   | { readonly type: 'search.due' }
+  /** No payload was stored for some time: announce the next one soon. */
   | { readonly type: 'rest.due' }
+  /** The start after a crash was a minute ago: hellos stop saying `recovering`. */
   | { readonly type: 'recovery.due' };
 
 export type TreeOutput =

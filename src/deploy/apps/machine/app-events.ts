@@ -169,11 +169,13 @@ export type ToChecker =
   /** `isDue`: skip the pause after the last check. */
   | { readonly type: 'check.plan'; readonly isRetried: boolean; readonly isDue: boolean }
   | { readonly type: 'check.start' }
+  /** Run the probes of a probation once. */
   | { readonly type: 'probe.start' }
   | { readonly type: 'check.cancel' }
   /** The running check gives its place to that of another app. */
   | { readonly type: 'check.yield' }
   | { readonly type: 'check.time-out'; readonly limitMs: number }
+  /** The checks so far no longer count. */
   | { readonly type: 'record.lapse' }
   | Extract<ToHealth, { type: 'probation.expired' }>;
 

@@ -10,8 +10,10 @@ export type FetchEvent =
   /** Another program has filled the disk during the fetch. */
   | { readonly type: 'room.shrunk' }
   | { readonly type: 'holder.found'; readonly peer: string; readonly relays: readonly string[] }
+  /** No linked peer has the next object. `relays` may fetch it. */
   | { readonly type: 'holder.unknown'; readonly relays: readonly string[] }
   | { readonly type: 'peer.holds' }
+  /** The peer has answered `later`. */
   | { readonly type: 'peer.fetches' }
   /** The peer cannot get the object, waits for this node itself, or has sent wrong bytes. */
   | { readonly type: 'peer.failed' }
@@ -21,4 +23,5 @@ export type FetchEvent =
   | { readonly type: 'prospect.seen'; readonly peer: string }
   | { readonly type: 'bytes.arrived'; readonly hasStored: boolean }
   | { readonly type: 'manifest.stored' }
+  /** The peer has brought nothing in time. */
   | { readonly type: 'patience.over' };
