@@ -56,6 +56,8 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
   const publish = 'seedling-ctl set app-upgrade-grove --kind app --file upgrade-grove.yaml';
   const tries = () => clinic.run("grep -c ' upgrade grove-node.*[.]1$' /var/log/dpkg.log");
   const before = packageOf(clinic);
+  const caches = () => clinic.run("find /usr/lib/grove -name '*.cache' | sort");
+  const cachesBefore = await caches();
   assert.equal(await clinic.run('seedlingd --version'), released);
   const newer = await sign(1);
 
@@ -66,7 +68,7 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
       assert.equal(status, 4, output);
       assert.match(await office.run('seedling-ctl apps fleet upgrade-grove'), /this release is broken/);
       assert.equal(packageOf(clinic), before);
-      assert.equal(await clinic.run("find /usr/lib/grove -name '*.cache'"), '');
+      assert.equal(await caches(), cachesBefore);
       assert.deepEqual(await services(), running);
     },
     'the block stores were neither copied nor erased': async () => {
@@ -78,7 +80,7 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
     'it is not tried again, after a reboot either': async () => {
       await clinic.reboot();
       const { output } = await office.attempt('seedling-ctl set greeting hello --wait --all --timeout 2m');
-      assert.match(output, /clinic undid .*\n.*fix it and run `seedling-ctl retry/);
+      assert.match(output, /upgrade-grove failed on clinic, and was undone\n +cause +on_change exited with 79/);
       assert.equal(await tries(), '1');
       running = await services();
     },
