@@ -45,6 +45,6 @@ it('drops, records at once and checkpoints exactly these writes', () => {
   expect(needing('checkpoint')).toEqual(['admit', 'authorise', 'revoke', 'withdraw']);
   expect(needing('recovery-file')).toEqual([
     ...['authorise', 'changeApp', 'changeSafety', 'createApp', 'finishOperation'],
-    ...['leave', 'ownMachine', 'removeApp', 'revoke', 'savePeers'],
+    ...['leave', 'ownMachine', 'removeApp', 'revoke', 'savePeers', 'setUnconfirmed'],
   ]);
 });

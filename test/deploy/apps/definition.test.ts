@@ -111,7 +111,7 @@ describe('a definition', () => {
   it.each([
     [
       '',
-      '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, repositories, debconf, packages, prepare, on_first_undo, diagnose, check, migrate, confirm, rest, spread, window, tell_leader and only_with',
+      '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow, on_drift, user, repositories, debconf, packages, prepare, on_first_undo, diagnose, check, migrate, confirm, rest, spread, window, after, tell_leader and only_with',
     ],
     ['[]', '1 file: must have app, and may have params, install, on_change, render, signal, restart, follow'],
     ['params: []', '1 app: must be there'],

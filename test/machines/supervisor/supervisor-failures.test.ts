@@ -207,6 +207,8 @@ describe('a child that fails', () => {
     const failure = 'tree failed again after 5 restarts: a mistake';
     expect([value, changes]).toEqual(['failed', { failure }]);
     expect(rows).toEqual([
+      { stop: 'runs' },
+      { cancel: 'child.runs' },
       { emit: { type: 'node.failed', detail: failure } },
       close('1', 7, 'this node stops'),
       close('2', 7, 'this node stops'),
