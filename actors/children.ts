@@ -24,7 +24,6 @@ export function openTable(children: Children) {
   return terms;
 }
 
-// i[impl daemon.actors]
 /**
  * Adds children to a running node, for actors that use parts which are made from that node. `close` stops them, so that they can end
  * before those parts.

@@ -3,7 +3,7 @@
 #
 # The root helper stops with the node, so a unit does the work, with copies of this script and of the package. `install` starts the
 # unit, and is cut off when the node stops. The next node, new or earlier, runs its own `install` again, and so learns the result.
-# Two releases thus share the commands and the state, which docs/spec/operator/daemon.md describes: both are a released format.
+# Two releases thus share the commands and the state, which docs/reference/upgrading.md describes: both are a released format.
 set -eu
 
 state=/var/lib/grove-upgrade

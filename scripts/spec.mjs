@@ -9,14 +9,14 @@ import { join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 /** The letter of a rule's id says which book it is in. A book is a page and the folder of the same name. */
-const books = { t: 'transport', g: 'grove', i: 'operator', w: 'inspector' };
+const books = { t: 'transport', g: 'grove', i: 'operator' };
 const codeFolders = ['src', 'machines', 'actors', 'migrations', 'scripts/charts'];
 const testFolders = ['test'];
 const codeFile = /\.(ts|tsx|mjs|sql|css|html)$/;
 
 const ruleStart = /^\*\*([a-z]+)\[([^\]]*)\]\*\*(.*)$/;
 const idPattern = /^[a-z][a-z0-9-]*(\.[a-z0-9-]+)+$/;
-const reference = /(?<![\w$])([tgiw])\[(impl|verify)(?:\s+([^\]]*))?\]/g;
+const reference = /(?<![\w$])([tgi])\[(impl|verify)(?:\s+([^\]]*))?\]/g;
 
 /**
  * @typedef {{ file: string, line: number }} Place

@@ -13,8 +13,8 @@ import { checkDaemonImports, checkFeatureOrder } from './tidy/features.ts';
 import { checkGlobals } from './tidy/globals.ts';
 import { checkGuarantees } from './tidy/guarantees.ts';
 import { checkImports } from './tidy/layers.ts';
-import { checkExportedNames } from './tidy/names.ts';
 import { checkLinks, checkNamedPaths } from './tidy/links.ts';
+import { checkExportedNames } from './tidy/names.ts';
 import { checkPage } from './tidy/page.ts';
 import {
   checkLockedHashes,

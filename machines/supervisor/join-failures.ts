@@ -101,7 +101,6 @@ export function joinRefusal(join: FailedJoin): Refusal {
   const why = failures.map(({ address, detail }) => `${address}: ${detail}`).join('; ');
   const waited = join.timedOut ? ' in time' : '';
   const nobody = `nobody reachable at ${tried}${waited}${why === '' ? '' : ` (${why})`}`;
-  // i[impl nat.ways-out]
   return named('not_found', has('timeout', 'unreachable') ? `${nobody}. ${natWaysOut}` : nobody);
 }
 

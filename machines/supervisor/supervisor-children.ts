@@ -44,7 +44,6 @@ export function besideServices({ awaitsCatchUp }: SupervisorContext): Choice {
   return ({ lifetime }) => lifetime === 'always' || (lifetime === 'caught-up' && !awaitsCatchUp);
 }
 
-// i[impl daemon.actors]
 export function setChildren(context: SupervisorContext, { children: given }: ChildrenSet): SupervisorStep {
   const kept = Object.entries({ ...context.children, ...given });
   const children = Object.fromEntries(kept.flatMap(([name, child]) => (child ? [[name, child]] : [])));
@@ -62,7 +61,6 @@ export function setChildren(context: SupervisorContext, { children: given }: Chi
   };
 }
 
-// i[impl daemon.actors-fail]
 export function pauseChild(context: SupervisorContext, name: string, thrown: unknown): SupervisorStep {
   const { failures = 0, holdsSecrets } = context.children[name] ?? {};
   const delayMs = backOffMs(supervisorDelays.childPause, failures, supervisorDelays.childPauseMax);

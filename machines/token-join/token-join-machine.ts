@@ -72,7 +72,6 @@ function warn(about: (context: TokenJoinContext, event: TokenJoinEvent) => Token
   });
 }
 
-// i[impl daemon.join]
 export const tokenJoinMachine = base
   .extend({
     actions: {

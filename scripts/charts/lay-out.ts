@@ -31,7 +31,6 @@ export async function layOut(description: MachineDescription, elk: Pick<ELK, 'la
   return { name, title, about, delays, transitions, begins, full, outline, compact };
 }
 
-// w[impl view.readable]
 /** The outline by the machine's table of places; null without a table that has every state and arrow. */
 export function arranged({ name, root, transitions }: MachineDescription): Drawing | null {
   const { states = {}, marks = {}, arrows = {}, mainWay = [] } = arrangements[name] ?? {};
@@ -74,7 +73,6 @@ function withFansFolded(bundles: readonly Bundle[], { states }: ChartState): rea
   });
 }
 
-// w[impl view.main-way]
 /** Marks the arrows along `way`. Where the way takes a transition that every state has, that one is also drawn from the way's state. */
 function withMainWay(bundles: readonly Bundle[], way: readonly string[]): readonly Bundle[] {
   const between = (among: readonly Bundle[], from: string, to: string) =>

@@ -80,7 +80,10 @@ export async function tryCarriedUpgrade(site, deb, releasedDeb = packReleased(de
     'it is not tried again, after a reboot either': async () => {
       await clinic.reboot();
       const { output } = await office.attempt('seedling-ctl set greeting hello --wait --all --timeout 2m');
-      assert.match(output, /upgrade-grove failed on clinic, and was undone\n +cause +on_change exited with 79/);
+      assert.match(
+        output,
+        /upgrade-grove failed on clinic, and was undone\n +cause +on_change exited with 79/,
+      );
       assert.equal(await tries(), '1');
       running = await services();
     },

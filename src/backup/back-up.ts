@@ -51,7 +51,6 @@ export interface BackedUp {
   readonly leftOut: readonly string[];
 }
 
-// i[impl backup.whole] i[impl backup.replaces]
 /** Throws `BackupError`; an earlier backup then stays as it was. */
 export async function backUp(options: BackUpOptions): Promise<BackedUp> {
   const { directory, file } = options;

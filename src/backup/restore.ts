@@ -83,7 +83,6 @@ export interface Restored extends Revival {
   readonly settings: readonly string[] | null;
 }
 
-// i[impl restore.checked] i[impl restore.no-overwrite]
 /** Throws `BackupError`. The backup is verified, and its database prepared in a scratch directory, before anything is stopped or replaced. */
 export async function restore(options: RestoreOptions): Promise<Restored> {
   const { file, directory, passphrase } = options;
@@ -215,7 +214,6 @@ function refusalOfDatabase(cause: StoreError): BackupError {
   return new BackupError('newer_backup', message, { cause });
 }
 
-// i[impl restore.service]
 /** Whether the database has no membership, no rejoin route and no app. A damaged database counts as used. */
 async function isUnused(directory: string): Promise<boolean> {
   try {
@@ -261,7 +259,6 @@ interface Home {
   readonly owner: Owner | null;
 }
 
-// i[impl restore.owner]
 /** A new or empty directory of root's gets the user of the backup, where this machine has that user. Others keep their owner. */
 function homeIn(directory: string, { owner }: NodeDescription): Home {
   const stats = statSync(directory, { throwIfNoEntry: false });

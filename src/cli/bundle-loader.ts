@@ -23,7 +23,6 @@ export function main(): Promise<void> {
   return (load('./main.cjs') as typeof import('./main.ts')).main();
 }
 
-// i[impl ctl.code-cache]
 export function writeCaches(): void {
   const { setFlagsFromString } = process.getBuiltinModule('node:v8');
   for (const name of readdirSync(folder).filter((one) => one.endsWith('.cjs'))) {

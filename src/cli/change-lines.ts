@@ -17,7 +17,6 @@ export function inTense<Given extends ChangeAnswer>(
   return dryRun ? changes.map((change) => ({ ...change, isForeseen: true })) : changes;
 }
 
-// i[impl ctl.change-lines]
 export function showChanges(
   output: Output,
   changes: readonly ChangeAnswer[],
@@ -29,7 +28,6 @@ export function showChanges(
   for (const line of groupLists(changes)) output.line(`${indent}${line}`);
 }
 
-// i[impl release.name]
 /** The first line of a changed definition has the names of its releases. */
 function namingReleases(
   { old_release, new_release }: Change,

@@ -41,7 +41,6 @@ export class ChangesUnderWay {
     }
   }
 
-  // i[impl ctl.interrupted]
   /** Resolves with false if there was nothing to withdraw. The commands end with the answers to their requests. */
   async withdraw(client: OperatorClient, onBegin?: () => void): Promise<boolean> {
     const underWay = [...this.#answers];

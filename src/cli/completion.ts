@@ -38,7 +38,6 @@ function namesIn<Name extends MethodName>(method: Name, field: string & keyof Ro
 
 type RowOf<List> = List extends readonly (infer Row)[] ? Row : never;
 
-// i[impl ctl.completion]
 /** Prints one name a line. `words` stand before the cursor. Prints nothing when there is no node to ask. */
 export async function printCompletions(
   program: CtlCommand,

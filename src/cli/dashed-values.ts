@@ -26,7 +26,6 @@ export function hasCommandLine(command: Command): boolean {
   return takingCommandLines.has(command);
 }
 
-// i[impl ctl.dashed-value]
 /**
  * The same words in an order that commander understands: a value that begins with a dash goes behind `--`. A value such as `--x` could
  * be a mistyped option, so it needs `--` in front.

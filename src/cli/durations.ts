@@ -23,7 +23,6 @@ export function secondsUpTo(daysMax: number): (text: string) => number {
   };
 }
 
-// i[impl ctl.bake-repeated]
 /** Repeats `--bake` in words, since an operator who writes `--bake 10` may mean minutes. */
 export function showBakeTime({ options, output }: CommandContext): void {
   const { bake } = options as { readonly bake?: number };

@@ -13,7 +13,6 @@ export class CtlCommand extends Command {
     return new CtlCommand(name);
   }
 
-  // i[impl ctl.help]
   /** The examples at the end of the help. Each of `endings` follows the command's own words, unless it names the program itself. */
   examples(...endings: readonly string[]): this {
     const lines = endings.map((ending) =>

@@ -7,7 +7,6 @@ type Streams = Pick<CtlIo, 'stdout' | 'stderr' | 'onQuestion'>;
 
 const unseenCharactersMax = 262_144;
 
-// i[impl ctl.hidden-question]
 /** After a redirected question, the terminal gets a copy of all output that it has missed since the previous one. */
 export function copyingQuestions({ stdout, stderr }: Streams): Streams {
   let unseen = '';

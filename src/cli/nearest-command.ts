@@ -17,7 +17,6 @@ const foreignCommands = new Map([
   ['ui', 'page'],
 ]);
 
-// i[impl ctl.nearest]
 /** `program` has all commands. Null when the words name a command. */
 export function unknownCommand(program: Command, argv: readonly string[]): string | null {
   const { command, operands } = positionAfter(program, argv);

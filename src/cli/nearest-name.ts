@@ -11,7 +11,6 @@ import { withTypedNames } from './typed-names.ts';
 
 const placeholders = ['app', 'app_param', 'param'];
 
-// i[impl ctl.nearest-name]
 /** The refusal's details say which argument it is about, and the argument's placeholder which names fit, as for completions. */
 export async function withNearestName(
   refusal: CtlError,

@@ -7,7 +7,6 @@ import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { safe } from './output.ts';
 
-// w[impl ctl.page-restart]
 export class PageConnection {
   /** The message of the failure that has ended the page. */
   endedBy: string | null = null;

@@ -12,7 +12,6 @@ import { CtlError, exitCodes, usageError } from './exit.ts';
 const inputBytesMax = 1_048_576;
 const answerCharactersMax = 1_024;
 
-// i[impl app.template-binary]
 /** Follows the refusal of a file as a value. */
 export const binaryRemedy = `${sourceAdvice}. A value is text of at most 64 KiB. For a binary secret of up to 48 KiB, set the output of \`base64 -w0 FILE\`, and write \`{{name | from-base64}}\` in the template`;
 
@@ -31,7 +30,6 @@ export function readParamsFile(io: CtlIo, path: string): Promise<string> {
   return readInput(io, path, '', capacityBytesMax);
 }
 
-// i[impl ctl.param-input]
 /** A value from the command line, from a file or from standard input, as it came: what its kind makes of it is the node's. */
 export async function readValue(
   io: CtlIo,

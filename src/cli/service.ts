@@ -18,7 +18,6 @@ export function commandService(action: 'start' | 'stop'): void {
   throw new CtlError(exitCodes.refused, 'failed', message);
 }
 
-// i[impl ctl.service]
 export function serviceFindings(): readonly Finding[] {
   const state = systemctl('is-active', unit).said;
   if (state !== 'active' && state !== 'reloading')

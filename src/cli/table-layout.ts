@@ -14,7 +14,6 @@ const gap = '  ';
 /** The part of a line that the first column may take in a table that is too wide. */
 const firstShareMax = 0.4;
 
-// i[impl ctl.tables]
 /** The heading, and then the lines of the rows. The lines below a row are still to be broken by `fitColumns`. */
 export function tableLines(
   heading: readonly string[],

@@ -2,7 +2,6 @@
 import type { Command } from 'commander';
 import { typedName, unprefixedName } from '../protocol/index.ts';
 
-// i[impl text.param-names]
 /** `given`: the arguments of an action. Their placeholders say which are names. */
 export function withTypedNames(
   { registeredArguments }: Command,

@@ -13,7 +13,6 @@ const linesMax = 40;
 /** Characters shown before the first difference in a long line. */
 const leadCharacters = 30;
 
-// i[impl ctl.changed-lines]
 /** Null stands for a param that is not there. The first line has the name, and `remark` after it. */
 export function valueChange(
   name: string,
@@ -36,7 +35,6 @@ export function valueChange(
   return [`${from === null ? '+' : '~'} ${named}:`, ...shown, ...rest];
 }
 
-// i[impl ctl.history-sizes]
 /** Like `valueChange`, but always one line: a long value is shown by its size. */
 export function briefChange(
   name: string,

@@ -14,7 +14,6 @@ import { signedSuffix } from './signed-files.ts';
 
 const levelsMax = 3;
 
-// i[impl ctl.working-line]
 /** Null if the refusal has another cause. */
 export async function withWorkingLine(
   refusal: CtlError,

@@ -31,7 +31,6 @@ interface AddressFileOptions {
   readonly keepsSpare?: boolean;
 }
 
-// i[impl daemon.address-file]
 /** Writes the file at once. If that fails, it reports a problem and retries. */
 export function writeAddressFile({
   dataDir,

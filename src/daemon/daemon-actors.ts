@@ -53,7 +53,6 @@ interface ActorRow extends Child {
   problems(actor: AnyActorRef | undefined): readonly Problem[];
 }
 
-// i[impl daemon.actors]
 export function daemonActors(
   { join, joinRefused, helper, notify, notifyAfter }: ActorOptions,
   parts: ActorParts,
@@ -122,7 +121,6 @@ export function runDaemonActors({ supervisor, reporter }: GroveSystem, rows: Chi
     ...entries.flatMap(([name, row]) => row.problems(supervisor.system.get(name))),
     ...failingChildren(supervisor.getSnapshot().context).map((actor) => problemOf('actor-failing', actor)),
   ];
-  // i[impl daemon.actors-reported]
   reporter.daemonProblems = () =>
     whenStoreFails(problems, () => []).flatMap(({ code }) => (problemEntry(code)?.ofMembers ? [code] : []));
   const { close } = supervise(supervisor, rows);

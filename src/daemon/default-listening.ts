@@ -16,7 +16,6 @@ import type { Endpoint } from '../transport/index.ts';
 const explanation =
   'This node was told to join another machine. While this file exists and `listen` is not set, it listens on all addresses.\n';
 
-// i[impl daemon.listen-default]
 export class DefaultListening {
   readonly #path: string;
   readonly #endpoint: Pick<Endpoint, 'moveTo'>;

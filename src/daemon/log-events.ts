@@ -5,7 +5,6 @@ import type { GroveEvent } from '../../machines/grove-events.ts';
 import type { NodeLog } from '../ports/index.ts';
 import { shortFingerprint } from '../protocol/index.ts';
 
-// i[impl daemon.log]
 export function logEvents(
   events: Pick<GroveSystem['events'], 'subscribe'>,
   log: NodeLog,
@@ -34,7 +33,6 @@ interface Trouble {
 const warning = (summary: string): Trouble => ({ level: 'warn', summary });
 const error = (summary: string): Trouble => ({ level: 'error', summary });
 
-// i[impl daemon.log-levels]
 /** Null for routine events. */
 function troubleOf(event: GroveEvent): Trouble | null {
   switch (event.type) {

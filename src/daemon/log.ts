@@ -19,7 +19,6 @@ interface LogTarget {
 
 export const silentNodeLog: NodeLog = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
-// i[impl daemon.log]
 export async function createLog(
   level: LogLevel,
   { terminal, journal = false, format = 'auto' }: LogTarget,

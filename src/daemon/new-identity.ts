@@ -27,7 +27,6 @@ import {
 /** Every copy has them too, and each would open the other copies. A start makes the last two again. */
 const copiedSecrets = [...recoveryFileNames, spareLogName, keyFileName, localKeyFileName, tokenFileName];
 
-// i[impl daemon.new-identity]
 /**
  * Replaces the node's key and ends the membership of the old one, without a word to the grove: the original may still be that
  * member. Returns the lines for the operator. Throws `IdentityError`, and `StoreError` while the node runs.

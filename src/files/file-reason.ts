@@ -1,6 +1,5 @@
 /** Errors of the file system: their codes, and their plain words. */
 
-// i[impl text.file-errors]
 /** Why a file cannot be read or written, to end a sentence that names it. The system's own text for a rare error. */
 export function fileReason(error: unknown): string {
   return reasons[errorCode(error)] ?? String(Object(error).message ?? error);

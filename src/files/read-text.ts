@@ -7,7 +7,6 @@ import { decodeText } from '../text/index.ts';
 import { fileReason, orElse } from './file-reason.ts';
 import { withOpenFile } from './open-file.ts';
 
-// i[impl text.home]
 /** Expands `~` and `~/…`, which shells leave alone in `--data-dir=~/grove` and in config files. */
 export function expandHome(
   path: string,
@@ -46,7 +45,6 @@ export function readBytesUpTo(path: string, bytesMax: number): Uint8Array {
   });
 }
 
-// i[impl text.file-bounds]
 /** A whole file. Throws the errors of the file system, and an `Error` that names the limit for a longer file. */
 export function readBytes(path: string, bytesMax: number): Buffer {
   const bytes = readBytesUpTo(path, bytesMax + 1);

@@ -33,7 +33,6 @@ export function isLink(path: string): boolean {
   return entryAt(path)?.isSymbolicLink() === true;
 }
 
-// i[impl local.no-links]
 /**
  * Runs `work`, which uses the files `names` of a data directory, with the rights of the directory's owner. `work` must be synchronous, and
  * its modules loaded: that user may be unable to read the installation. Throws `UnsafeLinkError` when one of the files is a link of the node's user.

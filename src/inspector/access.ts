@@ -80,7 +80,6 @@ export function createAccess(options: AccessOptions): Access {
 
 const loopbackNames = new Set(['localhost', '127.0.0.1', '[::1]']);
 
-// w[impl access.host]
 /** DNS-rebinding protection: another site's name that resolves to this machine would make the page that site's own. */
 function judgeHost(host: string | undefined, tls: boolean, hosts: ReadonlySet<string>): AccessRefusal | null {
   const [, name] = /^(\[[0-9a-f:.]+\]|[a-z0-9._-]+)(?::\d{1,5})?$/.exec(host?.toLowerCase() ?? '') ?? [];
@@ -98,7 +97,6 @@ function isNavigation({ url = '/', method, headers }: IncomingMessage): boolean 
   return url.split('?', 1)[0] === '/' && method === 'GET' && headers.origin === undefined;
 }
 
-// w[impl access.origin]
 /** CSRF protection: what another site's page sends names that site as its origin, or is marked by the browser. */
 function judgeSite({ headers }: IncomingMessage): AccessRefusal | null {
   const { origin, host } = headers;
@@ -109,7 +107,6 @@ function judgeSite({ headers }: IncomingMessage): AccessRefusal | null {
   return { status: 403, message: 'the request comes from another site' };
 }
 
-// w[impl monitoring.loopback]
 /** From this very machine, and not handed on by a proxy for a client elsewhere. */
 export function isFromHere({ headers, socket }: IncomingMessage): boolean {
   const handedOn = ['forwarded', 'x-forwarded-for', 'x-real-ip', 'via'].some((name) => name in headers);
@@ -126,7 +123,6 @@ function tokenIn(pasted: string): string {
   return /[?&]token=([A-Za-z0-9_-]+)/.exec(pasted)?.[1] ?? pasted.trim();
 }
 
-// w[impl access.session]
 /**
  * A session is a signed cookie: the node remembers none, so a restart ends none and a flood of them fills no memory. Deleting the
  * token's file and starting the node again ends them all.

@@ -31,7 +31,6 @@ export function findPage(): string {
   return join(packageRoot(), 'dist', 'inspector');
 }
 
-// w[impl page.files]
 export function createAssets(directory: string): Assets {
   const names = new Set(listFiles(directory));
   /** Only files whose name changes with their content. */

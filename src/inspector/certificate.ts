@@ -19,7 +19,6 @@ export interface CertificateFiles {
   readonly key: string;
 }
 
-// w[impl access.certificate]
 /** Throws `InspectorError` for files that no browser could be served with. */
 export async function readCertificate({ certificate, key }: CertificateFiles): Promise<Certificate> {
   const pem = { cert: readPem(certificate), key: readPem(key) };
@@ -85,7 +84,6 @@ interface PemFile {
   readonly text: string;
 }
 
-// w[impl page.certificate]
 /**
  * Why a certificate and a key cannot be used together, in words for whoever chose the files.
  * Null when the two go together. Texts in PEM.

@@ -95,7 +95,6 @@ async function accept(options: DoorOptions, naming: Naming, load: () => Promise<
   };
 }
 
-// w[impl access.loopback-only]
 /**
  * Requires TLS for addresses other than loopback, because the page can change the grove and its token travels with
  * the requests.

@@ -82,7 +82,6 @@ async function createHttpServer(certificate: Certificate | null, handle: Request
           handle,
         );
   server.maxHeadersCount = 64;
-  // w[impl page.unused]
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     // Browsers open connections ahead: what is said on one that was never used, they take for the answer to their next request.
     if (error.code !== 'ERR_HTTP_REQUEST_TIMEOUT' && socket.writable)

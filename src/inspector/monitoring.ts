@@ -6,7 +6,6 @@ import { answerText, refuseRequest, setSecurityHeaders } from './responses.ts';
 
 export const monitoringPaths: ReadonlySet<string> = new Set(['/metrics', '/healthz', '/readyz']);
 
-// w[impl monitoring.paths]
 /** `path` is one of `monitoringPaths`. */
 export async function answerMonitoring(
   metrics: Metrics,
@@ -25,7 +24,6 @@ export async function answerMonitoring(
   answerText(response, ok ? 200 : 503, `${state}\n`, 'text/plain; charset=utf-8');
 }
 
-// w[impl monitoring.alone]
 /** The routes of `--metrics`. They ask for no token: the answers hold counts, codes and names, and change nothing. */
 export function monitoringRoutes(metrics: Metrics, log: InspectorLog) {
   return (request: IncomingMessage, response: ServerResponse): void => {

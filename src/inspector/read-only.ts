@@ -6,7 +6,6 @@ export function isPageMethod(name: string): boolean {
   return name !== '/events/subscribe' && name !== '/server/feed';
 }
 
-// w[impl page.read-only]
 export function methodsHere(methods: MethodRoles, readOnly: boolean): readonly string[] {
   // The page shows the machines anyway, so it may also collect a debug report of them.
   const isReading = (name: string) => methods[name]?.role === 'read' || name === '/server/debug';

@@ -54,7 +54,6 @@ const statuses: { readonly [State in MemberStatus['state']]: true } = {
   revoked: true,
 };
 
-// w[impl monitoring.conventions] w[impl monitoring.alerts] w[impl monitoring.dashboard] w[impl monitoring.no-leader]
 /** Names follow https://prometheus.io/docs/practices/naming: base units, `_total` for what only rises, `_info` for facts. */
 export function createRegistry(parts: MetricsParts, values: MetricValues): Registry {
   const registry = new Registry();
@@ -100,13 +99,11 @@ function addGrove({ gauge, series }: Add, { status }: MetricValues): void {
   gauge('grove_params', 'Params of the grove.', member?.params_count ?? 0);
   gauge('grove_links', 'Members this node is linked to.', member?.connected_peers ?? 0);
   gauge('grove_problems', 'Problems that seedling-ctl status lists.', status.problems.length);
-  // w[impl monitoring.problems]
   // Beside `grove_problems`, their number: one series for each code there is.
   const problems = series('grove_problem', 'Problems that seedling-ctl status lists, by their code.', 'code');
   for (const { code } of status.problems) problems.inc({ code });
 }
 
-// w[impl monitoring.rollout]
 /** On the leader only: other members know a part. */
 function addRollout({ gauge, series }: Add, { rollout }: MetricValues): void {
   gauge(

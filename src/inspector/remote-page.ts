@@ -29,7 +29,6 @@ interface RemotePageOptions {
   readonly log: InspectorLog;
 }
 
-// w[impl ctl.page-access]
 /** The token and its sessions end with this server. Throws `InspectorError` when the port is taken. */
 export async function serveRemotePage({ node, port, clock, log }: RemotePageOptions): Promise<{
   readonly signInUrl: string;

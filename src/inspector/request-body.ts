@@ -22,7 +22,6 @@ export function readBody(request: IncomingMessage, bytesMax: number): Promise<Bu
   });
 }
 
-// w[impl page.refusal-heard]
 /**
  * Runs `callBack` when the rest of the request's body has arrived and was discarded; at once for a request without a body.
  * A server that answers and closes while the client still sends resets the connection, and the client never reads the answer.

@@ -6,7 +6,6 @@ import type { HttpRefusal, OperatorRefusal } from './contract.ts';
 import { compressedBytesMin } from './limits.ts';
 import { afterBody } from './request-body.ts';
 
-// w[impl access.headers]
 const securityHeaders: { readonly [name: string]: string } = {
   'Content-Security-Policy': [
     "default-src 'none'",
@@ -37,7 +36,6 @@ export function answerJson(response: ServerResponse, status: number, value: unkn
 
 export const compress: (content: Buffer) => Promise<Buffer> = promisify(gzip);
 
-// w[impl page.compressed]
 /** Answers with 200, compressed if the client accepts gzip and the content is large enough to gain by it. */
 export async function answerCompressed(
   response: ServerResponse,

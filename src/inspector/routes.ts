@@ -108,7 +108,6 @@ async function serveTrace({ parts, response }: Call): Promise<void> {
   await pipeline(createReadStream(traceFile), response);
 }
 
-// w[impl page.debug-bundle]
 async function serveBundle({ parts, response }: Call): Promise<void> {
   const { bundle } = parts.subject;
   if (bundle === undefined) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
@@ -121,13 +120,11 @@ async function serveBundle({ parts, response }: Call): Promise<void> {
   response.end(bytes);
 }
 
-// w[impl page.actor]
 /** Whom the audit log and the events name. */
 function actorOf({ id }: Session): RequestActor {
   return { kind: 'web', id: `web-${id}`, display: 'web page', session: id };
 }
 
-// w[impl page.requests]
 async function answerRequest({ parts, request, response }: Call, session: Session): Promise<void> {
   const { answer } = parts.subject;
   if (answer === undefined) return refuseRequest(response, 404, 'no node runs here: a trace is shown');
@@ -210,7 +207,6 @@ function exchangeLink(call: Call): void {
   response.writeHead(303, { Location: '/' }).end();
 }
 
-// w[impl access.unauthorised]
 function refuseUnknown({ request, response, path }: Call): void {
   if (path === '/' && request.method === 'GET') {
     answerText(response, 401, signInPage, 'text/html; charset=utf-8');

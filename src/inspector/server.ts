@@ -38,7 +38,6 @@ export interface Inspector {
   close(): Promise<void>;
 }
 
-// w[impl page.serve]
 /** Throws `InspectorError` with a message that says what the operator can do. */
 export async function serveInspector(options: InspectorOptions): Promise<Inspector> {
   const { node, clock, dataDirectory } = options;
@@ -104,7 +103,6 @@ export async function serveMetrics(
   }
 }
 
-// w[impl monitoring.loaded]
 /** At the start, because the first request may come while no descriptor is free, and Node 20 never repeats an import that has failed. */
 async function loadMonitoring() {
   await import('./registry.ts');
@@ -117,7 +115,6 @@ export interface TraceOptions extends DoorOptions {
   readonly clock: Clock;
 }
 
-// w[impl page.trace]
 /** The same page over a simulation's trace, with a token of this call. Throws `InspectorError`. */
 export async function serveTrace(
   options: TraceOptions,

@@ -11,7 +11,6 @@ export const tokenFileName = 'inspector.token';
 const tokenPattern = /^[A-Za-z0-9_-]{43}$/;
 const tokenFileBytesMax = 4_096;
 
-// w[impl access.token]
 /** Made at first use. Throws `InspectorError` when the file is not the node's own secret. */
 export function loadToken(dataDirectory: string): string {
   const path = join(dataDirectory, tokenFileName);

@@ -30,7 +30,6 @@ interface ArchiveFile {
   readonly content: string;
 }
 
-// w[impl ctl.debug-bundle]
 export async function packBundle(
   answers: BundleAnswers,
 ): Promise<{ readonly bytes: Uint8Array; readonly files: number }> {

@@ -19,7 +19,6 @@ export function mayGoBack(dataDir: string): boolean {
   return existsSync(join(dataDir, fileName));
 }
 
-// i[impl daemon.downgrade-window]
 /** Null while nothing can take the node's data back. */
 export function downgradeWindowProblem({ dataDir }: NodeView): Problem | null {
   if (dataDir === undefined) return null;

@@ -3,7 +3,6 @@ import { failureOf, type GroveSystem } from '../../actors/index.ts';
 import { problemOf } from '../protocol/index.ts';
 import type { Problem } from './served-node.ts';
 
-// i[impl library.gives-up]
 /** Null while the node works. It reads no database, because the node may have given up over that. */
 export function nodeFailed({ supervisor }: GroveSystem): Problem | null {
   const snapshot = supervisor.getSnapshot();

@@ -43,7 +43,6 @@ function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnPart
   return { ...current, params, secrets: [], values: [] };
 }
 
-// i[impl settings.source]
 /** Empty outside a grove. */
 export function ownSources(parts: OwnParts): Sources {
   const payload = ownPayload(parts);

@@ -17,7 +17,6 @@ import { hashSchema, nameSchema, paramNameSchema, seqSchema } from './schemas.ts
 
 export const requestIdSchema = z.string().regex(/^[\w-]{8,64}$/, 'must be 8 to 64 letters, digits, - and _');
 
-// i[impl settings.message]
 const messageSchema = z
   .string()
   .trim()

@@ -48,7 +48,6 @@ export const peerAddressSchema = z
   })
   .transform((text) => normalisePeerAddress(text) ?? text);
 
-// i[impl text.param-names]
 export const paramNameSchema = z.string().overwrite(unprefixedName).refine(isName, `must be ${nameRule}`);
 
 /** A whole number of a range, which a refusal names. */

@@ -7,7 +7,6 @@ export const serviceDirectory = '/var/lib/seedling';
 
 const unitDirectories = ['/etc', '/usr/local/lib', '/usr/lib', '/lib'];
 
-// i[impl ctl.service]
 /** A container has the package too, but no systemd that runs. */
 export function isService(dataDirectory: string): boolean {
   return (

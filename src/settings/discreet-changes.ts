@@ -11,7 +11,6 @@ interface ValueChange {
 
 export type ShownChange<Change> = Change & { readonly hidden?: true };
 
-// i[impl settings.no-echo]
 /** Empties both values of such a change, and marks it as `hidden`. So also the plain value that a secret replaces. */
 export function withoutSecretLooks<Change extends ValueChange>(
   changes: readonly Change[],

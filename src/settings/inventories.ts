@@ -4,7 +4,6 @@
 const linesMax = 50;
 const remedy = 'name it in a params file with `members: sites.csv`';
 
-// i[impl settings.named-refusals]
 /** For a text that was refused. Null if it is neither INI nor CSV. */
 export function inventoryProblem(text: string): string | null {
   const lines = text

@@ -28,7 +28,6 @@ const entriesDefaultMax = 32_768;
 const bytesPerEntryMin = 40;
 const limitText = `a grove has at most ${paramsMax} params`;
 
-// i[impl ctl.apply-file] i[impl settings.forms]
 /** Returns the first 20 mistakes of the file, and never throws. */
 export function parseSettingsFile(given: string, options: ParseOptions = {}): ParsedSettings {
   const text = withoutCodeFence(withLineFeeds(withoutByteOrderMark(given)));
@@ -100,7 +99,6 @@ function looksSecret(lines: readonly string[]): boolean {
   return holdsSecret(paramNameOf(name), value, /^\s*[-[#]/.test(value));
 }
 
-// i[impl settings.no-echo]
 /** The remarks on YAML's syntax, which have a column, quote the text. This one stands in for them on a line with a secret. */
 export function unquoted(found: FileProblem): FileProblem {
   if (found.column === undefined) return found;

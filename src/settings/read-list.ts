@@ -3,7 +3,6 @@ import { isAlias, isMap, isScalar, isSeq, type YAMLSeq } from 'yaml';
 import { isExactNumber, recordDepthMax } from '../protocol/index.ts';
 import { isEmpty, offset, textOf, type YamlFile } from '../text/yaml/index.ts';
 
-// i[impl settings.lists]
 /** Reports to `yaml` the first item that cannot be one line, and then returns nothing. No message quotes an item. */
 export function readList(
   yaml: YamlFile,
@@ -30,7 +29,6 @@ export function readList(
   return [{ value: lines.join('\n'), list: { lastLine: yaml.lineAt(end) } }];
 }
 
-// i[impl settings.records]
 /** A scalar stays the text that was typed: it is a number or a truth value only where JSON spells it the same. */
 function jsonOf(node: unknown, depth: number): string | null {
   if (isEmpty(node)) return 'null';

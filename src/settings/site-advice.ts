@@ -19,7 +19,6 @@ type Plan = Required<SettingsPlan>;
 /** The members that one command names. */
 const namedMax = 10;
 
-// i[impl settings.not-joined]
 /** Null if the file may be applied without the sites that have not joined. `name`: of the file, for its lines. */
 export function refuseNotJoined(plan: Plan, accepting: Accepting, name: string | null): Refused | null {
   const { notJoined, strangers, mistaken } = plan;
@@ -42,7 +41,6 @@ export function notJoinedNotes({ notJoined }: Plan): readonly string[] {
   return notJoined.length === 0 ? [] : [`${sites} left out: ${someOf(notJoined)}.`];
 }
 
-// i[impl settings.closed-site]
 /** A closed site is still a member, and cannot confirm the loss of its values. Null if the file drops no member. */
 export function closingAdvice({ dropped }: Plan): Wording | null {
   if (dropped.length === 0) return null;

@@ -22,7 +22,6 @@ interface Levels {
 /** Fields of all records that are written as maps. With more, the file could have more entries than `apply` reads. */
 const recordEntriesMax = 8_000;
 
-// i[impl ctl.export] i[impl settings.export]
 /**
  * The file as YAML, and as JSON. Both leave out the secrets, and the change that is on trial.
  * The groups in `filledByTokens` get no list of members, which the next enrolment would outdate.
@@ -83,7 +82,6 @@ export function writeSettingsFile(
   return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.MAX_SAFE_INTEGER });
 }
 
-// i[impl settings.records]
 /** The values that `apply` makes of lists of maps. A value in another layout stays text, or applying the file would change it. */
 function recordLists(params: readonly PlainParam[]): ReadonlyMap<PlainParam, readonly ListRecord[]> {
   const lists = new Map<PlainParam, readonly ListRecord[]>();

@@ -18,7 +18,6 @@ const prefixDigitsMin = 4;
 /** Candidates that a refusal names. */
 const candidatesMax = 4;
 
-// i[impl text.names]
 /** Never guesses between two, nor from half a label: whoever is found may be revoked next. */
 export function findByName<Known extends Named>(text: string, known: readonly Known[]): Found<Known> {
   const label = plainLabel(text);

@@ -25,7 +25,6 @@ interface Word {
   readonly text: string;
 }
 
-// i[impl ctl.columns]
 /** Lines that fit stay as they are. Another word that is longer than a line is cut into pieces. */
 export function fitColumns(text: string, columns = Number.POSITIVE_INFINITY): string {
   return text

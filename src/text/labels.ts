@@ -1,6 +1,5 @@
 /** Labels of members and keys as people type them. */
 
-// i[impl text.labels]
 /**
  * In Unicode normal form C, which Macs do not use for the names of files, without blanks around it, and with ordinary blanks: a
  * no-break one looks the same, and Macs type it easily.

@@ -63,7 +63,6 @@ async function refused(run: Promise<CtlRun>, reason: string): Promise<void> {
 }
 
 describe('a backup', () => {
-  // i[verify backup.whole] i[verify restore.owner]
   it('of a running node has its database, both keys, its operators and its settings, and they come back with their modes', async () => {
     const sealed = openSecretBox(node).seal('geheim', secretPlace);
     if (!sealed.ok) throw new Error(sealed.reason.message);
@@ -83,7 +82,6 @@ describe('a backup', () => {
     expect(openSecretBox(target).open(sealed.value, secretPlace)).toEqual({ ok: true, value: 'geheim' });
   });
 
-  // i[verify backup.replaces]
   it('replaces the one before, which stays when the node’s database is damaged', async () => {
     await done(backup());
     store.operatorKeys.revoke(operator.fingerprint);
@@ -99,21 +97,18 @@ describe('a backup', () => {
     restored.close();
   });
 
-  // i[verify backup.replaces]
   it('never replaces a file that is no backup', async () => {
     writeFileSync(file, 'a thesis');
     await refused(backup(), 'another file');
     expect(readFileSync(file, 'utf8')).toBe('a thesis');
   });
 
-  // i[verify backup.whole]
   it('of a directory without a node is refused, and creates nothing there', async () => {
     mkdirSync(target);
     await refused(ctl(['--data-dir', target, 'backup', file]), 'there is no node');
     expect([readdirSync(target), existsSync(file)]).toEqual([[], false]);
   });
 
-  // i[verify backup.encrypted]
   it('is encrypted with a passphrase, and warns when the file is plain', async () => {
     const warning = 'not encrypted';
     expect((await done(backup())).stderr).toContain(warning);
@@ -126,13 +121,11 @@ describe('a backup', () => {
 });
 
 describe('a restore', () => {
-  // i[verify restore.checked]
   it('names the file that it cannot read', async () => {
     await refused(restore(), `${file} cannot be read`);
     expect(existsSync(target)).toBe(false);
   });
 
-  // i[verify restore.checked]
   it.each([
     ['a backup that lacks its last byte', (bytes: Buffer) => bytes.subarray(0, -1), 'damaged or incomplete'],
     ['a backup of which only the first line is left', (bytes: Buffer) => bytes.subarray(0, 21), 'damaged'],
@@ -147,7 +140,6 @@ describe('a restore', () => {
     expect(existsSync(target)).toBe(false);
   });
 
-  // i[verify restore.checked]
   it.each([
     ['content that ends early', async (bytes: Buffer) => withHash(bytes.subarray(0, -2_000))],
     [
@@ -176,7 +168,6 @@ describe('a restore', () => {
     expect(readFileSync(join(target, 'authorized_keys'), 'utf8')).toBe(`# ${noise}\n`);
   });
 
-  // i[verify restore.no-overwrite]
   it('leaves a directory with a node alone, and moves that node aside with --replace', async () => {
     await done(backup());
     const other = loadOther();
@@ -188,7 +179,6 @@ describe('a restore', () => {
     expect(readFileSync(join(target, 'oi.key'))).toEqual(readFileSync(join(node, 'oi.key')));
   });
 
-  // i[verify restore.no-overwrite]
   it('never replaces a node that runs', async () => {
     await done(backup());
     const run = ctl(['restore', file, '--data-dir', node, '--replace']);
@@ -196,7 +186,6 @@ describe('a restore', () => {
     expect(store.operatorKeys.list()).toMatchObject([operator]);
   });
 
-  // i[verify restore.next]
   it('says what to do next', async () => {
     await done(backup());
     const { stdout } = await done(restore());
@@ -204,7 +193,6 @@ describe('a restore', () => {
     expect(stdout).toContain(`seedlingd --data-dir ${target}`);
   });
 
-  // i[verify restore.owner]
   it.runIf(process.getuid?.() === 0)('gives the files to the owner of the directory', async () => {
     await done(backup());
     mkdirSync(target);
@@ -243,7 +231,6 @@ function withHash(whole: Buffer): Buffer {
   return Buffer.concat([whole, createHash('sha256').update(whole).digest()]);
 }
 
-// i[verify restore.checked]
 it('a restore refuses a file of 1 GiB by its size, and names the limit', async () => {
   writeFileSync(file, 'grove-backup 1 plain\n');
   truncateSync(file, 2 ** 30);

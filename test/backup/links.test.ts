@@ -26,7 +26,6 @@ import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 const user = 4_321;
 
-// i[verify local.no-links]
 describe.runIf(process.getuid?.() === 0)('with links of the user of the node', () => {
   let machine: string;
   let directory: string;

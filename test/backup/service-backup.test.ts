@@ -35,7 +35,6 @@ beforeEach(async () => {
   await runNode(old);
 });
 
-// i[verify backup.settings] i[verify restore.settings]
 it('the settings come back with their modes, and those of the new machine are kept beside them', async () => {
   mkdirSync(join(old, 'etc/seedling/apps'), { mode: 0o700 });
   writeFileSync(join(old, 'etc/seedling/apps/web.yaml'), 'app: web\n');
@@ -60,7 +59,6 @@ it('the settings come back with their modes, and those of the new machine are ke
   expect([yaml, join(web, '..')].map((path) => statSync(path).mode & 0o777)).toEqual([0o640, 0o700]);
 });
 
-// i[verify restore.settings]
 it.each(['etc/seedling/../shadow', 'etc/shadow'])('a backup with the file %s is refused', async (name) => {
   await backUpOld();
   const files = await unpackBackup(readFileSync(file), null);
@@ -70,7 +68,6 @@ it.each(['etc/seedling/../shadow', 'etc/shadow'])('a backup with the file %s is 
   });
 });
 
-// i[verify restore.service]
 it("the service's node is stopped and replaced while it is unused, and not once it is in a grove", async () => {
   const { fingerprint } = await backUpOld();
   let stops = 0;

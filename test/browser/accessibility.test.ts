@@ -74,7 +74,6 @@ describe('access', () => {
     expect(browser.complaints).toEqual([]);
   });
 
-  // w[verify view.access]
   it.each(variations({ size: 'a phone', shape: phone }, { size: 'a laptop', shape: {} }))(
     'is given to every view on $size, and nothing is wider than the window',
     async ({ shape }) => {

@@ -7,7 +7,6 @@ import { button, outcomeOf } from './dialog-parts.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
-// w[verify view.expects]
 describe('a colleague’s change', () => {
   it('is not overwritten by a draft from before it, unless the draft is begun anew', async ({
     clinics: { leader },
@@ -58,7 +57,6 @@ describe('a colleague’s change', () => {
     );
   });
 
-  // w[verify view.revert]
   it('does not slip into an open revert', async ({ place, browser }) => {
     const [leader] = await growGrove(place, ['clinic-1']);
     for (const value of ['one', 'two']) await leader.ask('set', 'motd', value);
@@ -76,7 +74,6 @@ describe('a colleague’s change', () => {
   });
 });
 
-// w[verify view.lost-answer]
 it('finds out whether a change was published when its answer is lost', async ({
   clinics: { leader },
   browser,
@@ -126,7 +123,6 @@ it('does not take a colleague’s change for its own whose answer is lost', asyn
   browser.forget(/ERR_FAILED/);
 });
 
-// w[verify view.levels]
 it('takes no group for a member, and says when a member is in its group already', async ({
   clinics: { leader },
   browser,
@@ -153,7 +149,6 @@ it('takes no group for a member, and says when a member is in its group already'
   await page.getByText('Nothing was published: north has clinic-2 already.').waitFor();
 });
 
-// w[verify view.result] w[verify view.strip]
 it('shows a revocation with its notes as one message until it is dismissed, and offers no undo', async ({
   place,
   browser,

@@ -4,7 +4,6 @@ import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
 describe('the convergence view', () => {
-  // w[verify view.convergence]
   it('shows for each publish when each linked node had it, as a plot and as a table', async ({
     place,
     browser,

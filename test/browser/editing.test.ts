@@ -11,7 +11,6 @@ import { pageTest as it } from './page-test.ts';
 const lines = 'server 10.20.0.1\nserver 10.20.0.2\n\nserver 10.20.0.3';
 
 describe('changing several params at once', () => {
-  // w[verify view.typed]
   it('publishes no empty value for a name without one, and drops no value without a name', async ({
     place,
     browser,
@@ -45,7 +44,6 @@ describe('changing several params at once', () => {
 });
 
 describe('the editor for values', () => {
-  // w[verify view.typed]
   it('keeps the line ends of a text that is pasted, also when its kind is switched', async ({
     clinics,
     browser,
@@ -63,7 +61,6 @@ describe('the editor for values', () => {
     expect(await valuesOf(leader)).toMatchObject({ servers: lines });
   });
 
-  // w[verify view.typed]
   it('marks new params, shows the difference to the present value, and asks for confirmation of an empty value', async ({
     clinics,
     browser,
@@ -94,7 +91,6 @@ describe('the editor for values', () => {
     await page.locator('[data-param="servers"] em', { hasText: 'empty' }).waitFor();
   });
 
-  // w[verify view.typed]
   it('publishes a pasted text without its byte order mark, and leaves the cursor behind the text', async ({
     clinics,
     browser,
@@ -113,7 +109,6 @@ describe('the editor for values', () => {
     expect(await leader.ask('grove', 'param', 'get', 'pasted-text')).toMatchObject({ value: 'kia ora' });
   });
 
-  // w[verify view.secrets]
   it('warns on the page, and of nothing ordinary', async ({ clinics, browser }) => {
     const { leader } = clinics;
     const page = await browser.open(leader, { view: 'params' });
@@ -127,7 +122,6 @@ describe('the editor for values', () => {
 });
 
 describe('a dialog', () => {
-  // w[verify view.access]
   it('returns the focus to its button after publishing, cancelling and Escape', async ({
     clinics,
     browser,
@@ -150,7 +144,6 @@ describe('a dialog', () => {
     }
   });
 
-  // w[verify view.typed]
   it('that was closed with Escape shows the typed text again when reopened', async ({ clinics, browser }) => {
     const { leader } = clinics;
     const page = await browser.open(leader, { view: 'params' });
@@ -165,8 +158,6 @@ describe('a dialog', () => {
     await expect.poll(() => page.getByLabel('Value', { exact: true }).inputValue()).toBe('');
   });
 
-  // w[verify view.typed]
-  // w[verify view.expects]
   it('has what was typed after a new sign-in, and shows a change of the same param that came meanwhile', async ({
     clinics,
     browser,
@@ -189,7 +180,6 @@ describe('a dialog', () => {
     browser.forget(/401/);
   });
 
-  // w[verify view.expects]
   it('keeps what was typed when others change other params, and shows a change of the same one first', async ({
     clinics,
     browser,
@@ -215,7 +205,6 @@ describe('a dialog', () => {
     expect(await valuesOf(leader)).toMatchObject({ greeting: 'ata mārie' });
   });
 
-  // w[verify view.answer-in-sight]
   it('scrolls a long form until the refusal is clear of the buttons', async ({ clinics, browser }) => {
     const page = await browser.open(clinics.leader, { view: 'params', height: 600 });
     await beginParam(page, 'unfollowed');
@@ -226,7 +215,6 @@ describe('a dialog', () => {
     await expect.poll(() => isInSight(page.getByRole('dialog').getByRole('alert'))).toBe(true);
   });
 
-  // w[verify view.withdraw] w[verify view.answer-in-sight]
   it('that is cancelled while its change waits withdraws the change', async ({ place, browser }) => {
     const [first] = await growGrove(place, ['clinic-1']);
     // After a restart the leader waits for reports of its members. The invited member clinic-2 never starts.
@@ -248,7 +236,6 @@ describe('a dialog', () => {
 });
 
 describe('a secret', () => {
-  // w[verify view.guards]
   it('that is a placeholder is refused with the risk, and published by the button of that guard', async ({
     place,
     browser,
@@ -266,7 +253,6 @@ describe('a secret', () => {
     await expect.poll(() => leader.ask('grove', 'status')).toMatchObject({ current_seq: 3 });
   });
 
-  // w[verify view.set-secrets]
   it('of several lines reaches the app of its one reader, keeps its readers, and is seen nowhere else', async ({
     place,
     browser,
@@ -315,7 +301,6 @@ describe('a secret', () => {
     expect(traces).not.toContain('c2VhbGVkIGJ5IGhhbmQ');
   });
 
-  // w[verify view.set-secrets]
   it('among several params is masked whenever its name is typed, forgotten on Escape, and published sealed', async ({
     place,
     browser,

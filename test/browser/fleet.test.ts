@@ -5,7 +5,6 @@ import { expect } from 'vitest';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
-// w[verify view.fleet]
 it('the view Apps shows why a member undid a value, leads to that member, and retries there', async ({
   place,
   browser,
@@ -61,7 +60,6 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   await expect.poll(() => line.textContent()).toContain('release=1.6');
 });
 
-// w[verify view.site]
 it("a member's app is restarted and diagnosed with its buttons, and the output stays text", async ({
   place,
   browser,

@@ -39,7 +39,6 @@ const press = (page: Page, name: string) =>
   page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
 
 describe('the page of a grove whose leader changes', () => {
-  // w[verify view.actions] w[verify view.advice] w[verify view.dangerous]
   it('adds a standby and moves the recovery key out; the standby takes over with the keyboard when the leader is killed, and the others follow', async ({
     place,
     browser,
@@ -74,7 +73,6 @@ describe('the page of a grove whose leader changes', () => {
     await becomes(next, 'leader');
   });
 
-  // w[verify view.actions] w[verify view.dangerous]
   it('removes a standby, keeps none at all, hands the grove over, and warns before the former leader is revoked', async ({
     place,
     browser,
@@ -105,7 +103,6 @@ describe('the page of a grove whose leader changes', () => {
     });
   });
 
-  // w[verify view.take-back]
   it('takes back a hand-over to a member that never leads', async ({ place, browser }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
     member.process.kill('SIGSTOP');
@@ -133,7 +130,6 @@ describe('the page of a grove whose leader changes', () => {
     );
   });
 
-  // w[verify view.recovery-key]
   it('saves a recovery key before the grove names it, and takes over with that file on a member that is no standby', async ({
     place,
     browser,
@@ -168,7 +164,6 @@ describe('the page of a grove whose leader changes', () => {
     await becomes(next, 'leader');
   });
 
-  // w[verify view.actions]
   it('founds a grove again without its leader, and another member joins that one instead', async ({
     place,
     browser,
@@ -187,7 +182,6 @@ describe('the page of a grove whose leader changes', () => {
     expect(await statusOf(second)).toMatchObject({ leader_fp: first.fingerprint, current_seq: 1 });
   });
 
-  // w[verify view.actions]
   it('takes another address of a member, and refuses one without a port', async ({ place, browser }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
     const page = await browser.open(leader);

@@ -17,7 +17,6 @@ const linesAtOnce = 40;
 const recordsMin = 4_000;
 
 describe('under load', () => {
-  // w[verify view.load]
   it('the machines view draws on and keeps its layout while thousands of events come in', async ({
     place,
     browser,

@@ -9,7 +9,6 @@ import { growGrove, startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
 describe('the machines view', () => {
-  // w[verify view.live]
   it('marks states and transitions on the chart as a node takes them, in their order', async ({
     place,
     browser,
@@ -39,7 +38,6 @@ describe('the machines view', () => {
     );
   });
 
-  // w[verify view.folded] w[verify view.overview] w[verify view.machines-address] w[verify view.readable]
   it('has one publish and the supervisor’s transitions on a laptop’s screen, and the actor in its address', async ({
     clinics,
     browser,
@@ -84,7 +82,6 @@ describe('the machines view', () => {
     expect(await page.locator('.context').textContent()).not.toContain(member.fingerprint);
   });
 
-  // w[verify view.folded] w[verify view.overview]
   it('shows the greeting of a member that comes back, and lists the central actors first', async ({
     place,
     browser,
@@ -105,7 +102,6 @@ describe('the machines view', () => {
       .toEqual(['supervisor', 'publisher', 'applier', 'dialLoop', 'peer clinic-1']);
   });
 
-  // w[verify view.charts]
   it('draws every machine, and shows of an actor its state, its delays and its context', async ({
     clinics,
     browser,
@@ -136,7 +132,6 @@ describe('the machines view', () => {
     await expect.poll(() => page.locator('.context').textContent()).toContain('"book"');
   });
 
-  // w[verify view.gossip]
   it('draws the way of a version and of reports, on the leader, on a member and without links', async ({
     place,
     browser,
@@ -176,7 +171,6 @@ describe('the machines view', () => {
     await below.getByText('This node has no links.').waitFor();
   });
 
-  // w[verify view.sequence]
   it('halts the sequence, scrubs it back, filters and exports it', async ({ place, browser }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
     await leader.ask('set', 'greeting', 'one', '--wait');

@@ -6,7 +6,6 @@ import { pageTest as it } from './page-test.ts';
 import { growLargeGrove } from './reported-members.ts';
 
 describe('the members view', () => {
-  // w[verify view.members] w[verify view.find] w[verify view.addresses] w[verify view.groups]
   it('shows a long list in pages, worst first, and filters, searches and groups all of it', async ({
     place,
     browser,
@@ -59,7 +58,6 @@ describe('the members view', () => {
     await close();
   });
 
-  // w[verify view.add-machines]
   it('makes a token for a group, shows the machine that came with it, and withdraws it', async ({
     place,
     browser,
@@ -81,7 +79,6 @@ describe('the members view', () => {
     expect(await leader.ask('grove', 'token', 'list')).toMatchObject([{ state: 'withdrawn', used: 1 }]);
   });
 
-  // w[verify view.dangerous] w[verify view.revoked]
   it('asks before it revokes a member, whose page then says so first', async ({ place, browser }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
     const page = await browser.open(leader, { view: 'members' });
@@ -98,7 +95,6 @@ describe('the members view', () => {
     await page.locator('[data-member="clinic-2"]').waitFor();
   });
 
-  // w[verify view.replace]
   it('names the machine that has a label already, and replaces it only when that is confirmed', async ({
     place,
     browser,

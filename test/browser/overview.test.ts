@@ -10,7 +10,6 @@ import { growGrove, startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
 describe('the overview', () => {
-  // w[verify view.actions] w[verify view.access] w[verify view.advice] w[verify view.names]
   it('leads from founding over an invite to a second member, with the keyboard alone', async ({
     place,
     browser,
@@ -46,7 +45,6 @@ describe('the overview', () => {
     await page.getByText('All 2 members are up to date.').waitFor();
   });
 
-  // w[verify view.strip] w[verify view.header] w[verify view.standing]
   it('keeps a change that breaks a member in sight in every view, until it is undone', async ({
     place,
     browser,
@@ -95,7 +93,6 @@ describe('the overview', () => {
     await strip.waitFor({ state: 'detached' });
   });
 
-  // w[verify view.actions]
   it('offers no change on a member or on a page that only reads', async ({ place, browser, clinics }) => {
     const reading = await startInspected(place, 'a', ['--inspect-read-only']);
     await reading.ask('grove', 'init', '--label', 'clinic-1');
@@ -114,7 +111,6 @@ describe('the overview', () => {
 });
 
 describe('a page without fresh data', () => {
-  // w[verify view.silent] w[verify view.header]
   it.for(['SIGKILL', 'SIGSTOP'] as const)(
     'gives the age of its data and shows nothing green after %s of its node',
     async (signal, { place, browser }) => {
@@ -138,7 +134,6 @@ describe('a page without fresh data', () => {
     },
   );
 
-  // w[verify view.delayed]
   it('is not live, and shows nothing green, while the frames of its node arrive steadily but late', async ({
     place,
     browser,
@@ -165,7 +160,6 @@ describe('a page without fresh data', () => {
     await alert.waitFor({ state: 'detached' });
   });
 
-  // w[verify view.loaded]
   it('shows the members as loading, never as an empty list', async ({ clinics, browser }) => {
     const page = await browser.open(clinics.leader, { view: 'members' });
     const release = await holdAnswers(page, ['/page/members', '/page/standing']);

@@ -11,7 +11,6 @@ import { growGrove, startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
 describe('the params', () => {
-  // w[verify view.levels] w[verify view.find] w[verify view.long-values]
   it('are set for a group and for a member, and show who has which value', async ({ clinics, browser }) => {
     const { leader, member } = clinics;
     const long = 'kia ora '.repeat(60).trim();
@@ -56,7 +55,6 @@ describe('the params', () => {
     expect(await leader.ask('grove', 'param', 'get', 'ntp-server')).toMatchObject({ value: '192.0.2.1' });
   });
 
-  // w[verify view.trial]
   it('are tried on a chosen member; the trial is widened, pauses when a member is revoked, and is resumed and aborted', async ({
     place,
     browser,
@@ -107,7 +105,6 @@ describe('the params', () => {
     await expect.poll(() => later.locator('.trial-members .chip').allTextContents()).toEqual(['no evidence']);
   });
 
-  // w[verify view.files]
   it('are exported, and a file is applied only on top of the version of its preview', async ({
     place,
     browser,
@@ -135,7 +132,6 @@ describe('the params', () => {
   });
 });
 
-// w[verify view.history] w[verify view.revert] w[verify view.authors]
 it('the history has all stored versions, and reverts to the values that a version had', async ({
   place,
   browser,

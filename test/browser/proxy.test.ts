@@ -11,7 +11,6 @@ import { pageTest as it } from './page-test.ts';
 /** Chromium itself takes every name below `localhost` for this machine. */
 const host = 'grove.localhost';
 
-// w[verify access.websocket] w[verify access.host]
 it('signs in, follows the live feed and publishes through nginx with TLS', async ({ place, chromium }) => {
   const node = await place.start('office', { argv: ['--inspect', '127.0.0.1:0', '--inspect-host', host] });
   await node.ask('grove', 'init', '--label', 'office');

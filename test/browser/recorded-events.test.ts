@@ -14,7 +14,6 @@ import { eventWords } from './machines-page.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
-// w[verify view.restart]
 it('keeps the actors of earlier rows when the node restarts', async ({ place, browser }) => {
   const argv = ['--inspect', `127.0.0.1:${await unusedPort()}`];
   const node = await place.start('office', { argv });
@@ -49,7 +48,6 @@ it('keeps the actors of earlier rows when the node restarts', async ({ place, br
   browser.forget(/ERR_CONNECTION|WebSocket/);
 });
 
-// w[verify view.past] w[verify ctl.page-restart]
 it('opens with the failures of the event log and the beginning of the recording, and says when its key is revoked', async ({
   place,
   browser,
@@ -128,7 +126,6 @@ it('counts a program’s refusal of its values', async ({ browser }) => {
   await browser.closePages();
 });
 
-// w[verify view.refused-value]
 it('counts a value that an app’s pattern refuses, and shows the app in trouble until one fits', async ({
   place,
   browser,

@@ -3,7 +3,6 @@ import { servePage } from '../cli/served-page.ts';
 import { goTo } from './browser.ts';
 import { pageTest as it } from './page-test.ts';
 
-// w[verify view.roles] w[verify view.last-publish]
 it('has the buttons of the key’s present role, and opens the statecharts on the last publish', async ({
   place,
   browser,

@@ -15,7 +15,6 @@ import { pageTest as it } from './page-test.ts';
 const ahead = 2_000_000;
 
 describe('the page', () => {
-  // w[verify access.token]
   it('opens again when the whole address from `seedling-ctl inspect` is pasted where it asks for the token', async ({
     place,
     browser,
@@ -31,7 +30,6 @@ describe('the page', () => {
     browser.forget(/401/);
   });
 
-  // w[verify view.actions]
   it('joins a node with an address and fingerprints, where there is no invite', async ({
     place,
     browser,
@@ -59,7 +57,6 @@ describe('the page', () => {
     await page.locator('[data-event="grove.peer-connected"]').first().waitFor();
   });
 
-  // w[verify page.debug-bundle]
   it('saves a debug bundle, without a value', async ({ clinics, browser }) => {
     const { leader } = clinics;
     await leader.ask('grove', 'param', 'set', 'greeting', 'a value that stays here');
@@ -75,7 +72,6 @@ describe('the page', () => {
     expect(archive).not.toContain('a value that stays here');
   });
 
-  // w[verify view.actions]
   it('accepts a version with a number far ahead only after the operator typed that number', async ({
     place,
     browser,
@@ -98,7 +94,6 @@ describe('the page', () => {
 });
 
 describe('the address with the token', () => {
-  // w[verify access.session]
   it('opens the page also when it is clicked on the page of another site', async ({ place, browser }) => {
     const node = await startInspected(place, 'a');
     const site = createServer((_request, response) => {

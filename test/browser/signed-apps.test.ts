@@ -8,7 +8,6 @@ import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 import { shopGrove } from './shop-grove.ts';
 
-// i[verify signing.shown] i[verify signing.line]
 it('publishes a pasted signed file, shows its digest and changed lines, and gives a line with the signers', async ({
   place,
   browser,
@@ -37,7 +36,6 @@ it('publishes a pasted signed file, shows its digest and changed lines, and give
   );
 });
 
-// w[verify view.asks-first]
 it('asks before it publishes a value that a signed app will refuse', async ({ place, browser }) => {
   const [leader] = await growGrove(place, ['office']);
   const text = 'app: shop\nuser: root\nparams: [{name: port, pattern: "[0-9]+"}]\nfollow: {port: port}\n';
@@ -55,7 +53,6 @@ it('asks before it publishes a value that a signed app will refuse', async ({ pl
   expect((await leader.ctl('get', 'port')).stdout).toBe('eighty\n');
 });
 
-// i[verify check.failed-release]
 it('publishes a value of a failed release without a question, and warns', async ({ place, browser }) => {
   const { leader, key } = await shopGrove(place, ['site-1']);
   await leader.ask('set', 'port', '80');
@@ -71,7 +68,6 @@ it('publishes a value of a failed release without a question, and warns', async 
   expect((await leader.ctl('get', 'port')).stdout).toBe('81\n');
 });
 
-// w[verify view.releases]
 it('names the release that a member runs, and rolls back past a failed one', async ({ place, browser }) => {
   const { leader, release, lastStarted } = await shopGrove(place, ['site-1']);
   await release('shop', 'Fix <b>totals</b>');
@@ -102,7 +98,6 @@ it('names the release that a member runs, and rolls back past a failed one', asy
   expect(await page.locator('[data-version="5"] .chip.bad').textContent()).toBe('failed');
 });
 
-// w[verify view.newest-versions]
 it('tells deploys, rollbacks and trials apart in the newest versions', async ({ place, browser }) => {
   const { leader, key, release } = await shopGrove(place, ['site-1']);
   const page = await browser.open(leader, { view: 'overview' });
@@ -129,7 +124,6 @@ it('tells deploys, rollbacks and trials apart in the newest versions', async ({ 
   await says('till unset');
 });
 
-// i[verify release.kept-data]
 it('shows the risks of a rollback, and drops a `keep` only past its guard', async ({ place, browser }) => {
   const { leader, key } = await shopGrove(place, ['site-1']);
   const file = place.directory('shop.yaml');

@@ -20,7 +20,6 @@ const opened = [
   { view: 'convergence', shows: '[data-publish]' },
 ];
 
-// w[verify view.steady]
 it('nothing jumps on the open pages while a param changes again and again', async ({ place, browser }) => {
   const [leader] = await growGrove(place, ['clinic-1', 'clinic-2']);
   const publish = async (value: string) => {

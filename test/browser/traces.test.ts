@@ -10,7 +10,6 @@ import { startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
 describe('a trace of a simulation', () => {
-  // w[verify view.trace]
   it('opens a trace of a simulation, whatever else is in the file, and follows its cursor', async ({
     place,
     browser,
@@ -32,7 +31,6 @@ describe('a trace of a simulation', () => {
     await page.locator('[data-actor="endpoint"]').waitFor();
   });
 
-  // w[verify view.trace] w[verify view.trace-steps]
   it('opens a dropped trace with the lines between nodes and the states of actors, and flashes transitions as one scrubs', async ({
     place,
     browser,
@@ -63,7 +61,6 @@ describe('a trace of a simulation', () => {
     expect(marks).toContainEqual(expect.stringMatching(/^transition hello/));
   });
 
-  // w[verify view.trace]
   it('opens the manual’s run on its last publish, with all four messages, and another on its violation', async ({
     place,
     browser,
@@ -128,7 +125,6 @@ describe('a trace of a simulation', () => {
 });
 
 describe('the page over a trace', () => {
-  // w[verify view.trace]
   it('shows the trace at once, and nothing that would need a node', async ({ place, browser }) => {
     const traceFile = join(place.path, 'run.jsonl');
     writeFileSync(traceFile, trace);

@@ -6,7 +6,6 @@ import { growGrove, startInspected } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 import { shopGrove } from './shop-grove.ts';
 
-// w[verify view.former-leaders] w[verify view.history]
 it('tells of a takeover: the last link, a lost version, and the former leader until the recovery key is used', async ({
   place,
   browser,
@@ -49,7 +48,6 @@ it('tells of a takeover: the last link, a lost version, and the former leader un
   await leaders.getByText('no member may take over').waitFor();
 });
 
-// w[verify view.releases] w[verify view.strip]
 it('offers no undo to a failed release, and a new leader does not call that release the last good one', async ({
   place,
   browser,
@@ -74,7 +72,6 @@ it('offers no undo to a failed release, and a new leader does not call that rele
   expect(await page.getByLabel('Back to').inputValue()).toBe('an earlier release, which may have failed');
 });
 
-// w[verify view.actions]
 it('joins from This node, with an invite that text in a folded field does not spoil', async ({
   place,
   clinics: { leader },
@@ -93,7 +90,6 @@ it('joins from This node, with an invite that text in a folded field does not sp
   await leader.ask('revoke', 'clinic-3');
 });
 
-// w[verify view.levels]
 it('names a secret’s readers, and who has the grove’s value under a filter, whose text goes with it', async ({
   clinics: { leader },
   browser,
@@ -109,7 +105,6 @@ it('names a secret’s readers, and who has the grove’s value under a filter, 
   await page.getByText(/secret, for 2 members: clinic-\d, clinic-\d/).waitFor();
 });
 
-// w[verify view.gossip]
 it('has whole labels in Gossip on a phone', async ({ clinics, browser }) => {
   const page = await browser.open(clinics.member, { view: 'machines/gossip', width: 390, touch: true });
   await page.getByText('eager · received').waitFor();

@@ -72,7 +72,6 @@ params:
 on_change: [/usr/local/bin/changed]
 `;
 
-  // i[verify ctl.app-file]
   it('creates an app from a file, with another name if one is given', async () => {
     const file = join(node.directory, 'web.yaml');
     writeFileSync(file, yaml);
@@ -88,7 +87,6 @@ on_change: [/usr/local/bin/changed]
     });
   });
 
-  // i[verify ctl.app-file]
   it('reports every mistake of a file with its line and field, and sends nothing', async () => {
     const file = join(node.directory, 'web.yaml');
     writeFileSync(file, `${yaml.replace('hello', '[7]')}on_chnage: [x]\n`);
@@ -147,7 +145,6 @@ describe('a command of apps', () => {
     );
   });
 
-  // i[verify ctl.app-apply]
   it('names the mistakes of every file of a directory, and sends none', async () => {
     const directory = join(node.directory, 'definitions');
     mkdirSync(directory);

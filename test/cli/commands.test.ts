@@ -47,7 +47,7 @@ async function lead(): Promise<void> {
 }
 
 describe('with --json', () => {
-  // i[verify ctl.json] i[verify ctl.exit-codes] i[verify server.ping]
+  // i[verify server.ping]
   it('every reading command prints the node’s result and nothing else', async () => {
     await lead();
     expect(await json('ping')).toEqual({});
@@ -67,7 +67,6 @@ describe('with --json', () => {
     expect(await json('grove', 'payload', '--seq', '2')).toEqual(await result('/grove/payload', { seq: 2 }));
   });
 
-  // i[verify ctl.json]
   it('every changing command prints the node’s result and nothing else', async () => {
     expect(await json('keys', 'authorise', other, 'Ana')).toEqual({ role: 'admin', role_before: null });
     expect(await json('keys', 'revoke', other)).toEqual({});
@@ -97,14 +96,12 @@ describe('with --json', () => {
     expect(execute.mock.lastCall?.[0]).toMatchObject({ acceptRollback: true });
   });
 
-  // i[verify ctl.json] i[verify ctl.exit-codes]
   it('a refusal is the error object on stderr, with exit code 1', async () => {
     const { exitCode, stdout, stderr } = await run(['grove', 'members', '--json']);
     expect({ exitCode, stdout }).toEqual({ exitCode: 1, stdout: '' });
     expect(JSON.parse(stderr)).toEqual({ error: await result('/grove/members') });
   });
 
-  // i[verify ctl.json] i[verify ctl.exit-codes]
   it('wrong usage is an error object too, with exit code 2', async () => {
     for (const argv of [
       ['grove', 'invite', '--json'],
@@ -162,7 +159,6 @@ describe('for a person', () => {
     expect(await text('grove', 'revoke', 'Nelson')).toBe('revoked Nelson: 1 member left, version 5\n');
   });
 
-  // i[verify ctl.param-get]
   it('a value is printed as it is, now and at an earlier version', async () => {
     await lead();
     const certificate = 'one\n\ttwo';
@@ -176,7 +172,7 @@ describe('for a person', () => {
     expect(missing).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('at version 3') });
   });
 
-  // i[verify ctl.export] i[verify grove.revert]
+  // i[verify grove.revert]
   it('params can be exported, changed, and put back by a file or by the number of a version', async () => {
     await lead();
     const exported = await text('grove', 'export');
@@ -213,7 +209,6 @@ describe('for a person', () => {
     );
   });
 
-  // i[verify ctl.what-to-keep]
   it('`grove init` advises a token, and ends with the backup and recovery key commands', async () => {
     const printed = await text('grove', 'init');
     expect(printed).toContain('next: seedling-ctl token create ');
@@ -221,7 +216,6 @@ describe('for a person', () => {
       expect(printed).toContain(`seedling-ctl ${command}`);
   });
 
-  // i[verify ctl.loopback]
   it('init, invite and join warn when nobody else can reach the node', async () => {
     await node.stop();
     node = await startNode({ loopbackOnly: true });
@@ -236,7 +230,6 @@ describe('for a person', () => {
     );
   });
 
-  // i[verify ctl.advice]
   it('`status` and `grove status` end with the problems, and the advice below them', async () => {
     await node.stop();
     node = await startNode({ loopbackOnly: true });
@@ -247,7 +240,7 @@ describe('for a person', () => {
     expect((await run(['grove', 'status'])).stderr).toMatch(expected);
   });
 
-  // i[verify ctl.exit-codes] i[verify grove.not-leader]
+  // i[verify grove.not-leader]
   it('a refusal is printed to stderr with advice', async () => {
     const leader = await node.addLeader();
     await node.own.join(leader);
@@ -262,7 +255,6 @@ describe('for a person', () => {
     });
   });
 
-  // i[verify ctl.flag-names]
   it.each([
     [['grove', 'token', 'create', '--expires', '0s'], 2, /--expires .* from 1s to 366d/],
     [['grove', 'token', 'create', '--expires', '367d'], 2, /--expires .* from 1s to 366d/],
@@ -276,7 +268,6 @@ describe('for a person', () => {
     expect(refused.stderr).not.toMatch(/[a-z]_[a-z]/);
   });
 
-  // i[verify ctl.printable]
   it('nothing from the network reaches the terminal raw', async () => {
     await lead();
     const evil = '\u001b[2J\u202egnp';
@@ -291,7 +282,6 @@ describe('for a person', () => {
     expect(JSON.parse(stdout)).toEqual(await result('/grove/peers'));
   });
 
-  // i[verify ctl.colours]
   it('colours are for terminals, and not when NO_COLOR is set', async () => {
     await lead();
     expect((await run(['grove', 'params'], { terminal: true })).stdout).toContain('\u001b[');
@@ -304,7 +294,6 @@ describe('for a person', () => {
 });
 
 describe('grove param set', () => {
-  // i[verify ctl.param-input]
   it('reads standard input and files, without the line end of a single line', async () => {
     await lead();
     const file = join(node.directory, 'value');
@@ -325,7 +314,6 @@ describe('grove param set', () => {
     expect(await json('get', 'contact')).toMatchObject({ kind: 'email', value: 'b@example.org' });
   });
 
-  // i[verify ctl.secret-warning]
   it('refuses a value that looks like a secret until plain text is chosen, and an empty secret', async () => {
     await lead();
     const { exitCode, stderr } = await run(['set', 'smtp-password', 'hunter2']);
@@ -338,7 +326,6 @@ describe('grove param set', () => {
     expect([empty.exitCode, empty.stderr]).toEqual([1, expect.stringContaining('db-password is empty')]);
   });
 
-  // i[verify ctl.param-input]
   it.each([
     [['greeting']],
     [['greeting', 'x', '--file', '/dev/null']],
@@ -362,7 +349,6 @@ describe('grove apply', () => {
     return path;
   }
 
-  // i[verify ctl.apply-once]
   it('shows the difference, publishes it once, and then finds nothing to do', async () => {
     await lead();
     await result('/grove/params/set', { name: 'old-name', kind: 'text', value: 'x' });
@@ -385,7 +371,6 @@ describe('grove apply', () => {
     expect(await json('grove', 'status')).toMatchObject({ current_seq: 5 });
   });
 
-  // i[verify ctl.apply-once]
   it('reads JSON, and standard input', async () => {
     await lead();
     const stdin = '{"set":{"greeting":{"kind":"text","value":"hei"}},"unset":[]}';
@@ -394,7 +379,6 @@ describe('grove apply', () => {
     );
   });
 
-  // i[verify text.yaml-comment]
   it('warns when a # may have cut a text, also when the remaining value is empty', async () => {
     await lead();
     const cut = `${file('set:\n  greeting: Room #5\n')}:2:18: file has \`Room #5\` without quotes`;
@@ -414,7 +398,6 @@ describe('grove apply', () => {
     ]);
   });
 
-  // i[verify ctl.apply-unfit]
   it('refuses a value that does not fit its kind with its line, in a dry run too, unless the grove has it already', async () => {
     await lead();
     const path = file(
@@ -428,7 +411,6 @@ describe('grove apply', () => {
     expect(node.control.status()).toMatchObject({ current_seq: 3 });
   });
 
-  // i[verify ctl.apply-file]
   it('names the line and field of every mistake and sends nothing', async () => {
     await lead();
     const path = file('set:\n  greeting:\n  9: y\nunset:\n  - greeting\nand: more\n');
@@ -450,7 +432,6 @@ describe('grove apply', () => {
 });
 
 describe('events', () => {
-  // i[verify ctl.events-since]
   it('prints the stored events and ends', async () => {
     const first = node.emit('grove.member-revoked', { fp: 'abc' }, { kind: 'ctl', id: 'x', display: 'Ana' });
     const id = node.emit('grove.fork-detected', { seq: 4, hashes: ['a', 'b'] });
@@ -481,7 +462,6 @@ describe('events', () => {
     ).toEqual(['grove.peer-connected', 'grove.peer-disconnected']);
   });
 
-  // i[verify ctl.exit-codes]
   it('ends with exit code 3 when the followed node stops and does not start again', async () => {
     const following = run(['events', '--follow', '--wait', '1']);
     await expect.poll(() => node.subscribers()).toBe(1);
@@ -522,7 +502,6 @@ describe('help', () => {
     ['grove', 'param', 'unset'],
   ];
 
-  // i[verify ctl.help]
   it.each(commands.map((command) => [command.join(' '), command]))(
     'of %s has an example',
     async (name, command) => {

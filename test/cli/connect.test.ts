@@ -38,7 +38,6 @@ function ping(options: readonly string[] = [], more: CtlOptions = {}): Promise<C
   return ctl(['--host', node.address, ...options, 'ping'], { env, ...more });
 }
 
-// i[verify ctl.exit-codes]
 it("a missing place for the user's key is reported with the variable that sets it", async () => {
   const file = join(user.path, 'file');
   writeFileSync(file, '');
@@ -47,7 +46,6 @@ it("a missing place for the user's key is reported with the variable that sets i
   expect(stderr).toContain('set XDG_STATE_HOME to a directory of yours');
 });
 
-// i[verify ctl.exit-codes]
 it('an unusable key or list of known hosts is reported with its file and a remedy', async () => {
   authoriseUser();
   const failure = async (path: string): Promise<string> => {
@@ -97,7 +95,7 @@ describe('a node on this machine', () => {
     expect(existsSync(knownHosts())).toBe(false);
   });
 
-  // i[verify local.access] i[verify ctl.exit-codes]
+  // i[verify local.access]
   it('that never ran, that stopped, or whose key is missing each has its own message and exit code 3', async () => {
     const failure = async (directory: string): Promise<string> => {
       const { exitCode, stderr } = await ctl(['--data-dir', directory, 'ping']);
@@ -238,7 +236,6 @@ describe('a node elsewhere', () => {
     expect(await ctl(['ping'], { env: { ...env, ...variables } })).toMatchObject({ exitCode: 0 });
   });
 
-  // i[verify ctl.exit-codes]
   it("a node that does not know the user's key is reported with the command that authorises it", async () => {
     const { exitCode, stderr } = await ping(['--accept-new']);
     expect(exitCode).toBe(3);
@@ -248,7 +245,6 @@ describe('a node elsewhere', () => {
     expect(statSync(join(user.path, 'seedling', 'client.key')).mode & 0o777).toBe(0o600);
   });
 
-  // i[verify ctl.exit-codes]
   it.each([
     ['an address without a port', ['--host', 'clinic-7']],
     ['a data directory as well', ['--host', '192.0.2.7:7891', '--data-dir', '/x']],

@@ -12,7 +12,6 @@ afterEach(() => node.stop());
 const run = (argv: readonly string[]) => ctl(['--data-dir', node.directory, ...argv]);
 
 describe('grove param set', () => {
-  // i[verify ctl.dashed-value]
   it("reads a word with a leading dash as the value after the param's name", async () => {
     const client = await node.connect();
     await client.request('/grove/init', { label: 'clinic-1' });

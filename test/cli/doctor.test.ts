@@ -36,7 +36,6 @@ const findings = (changed: object = {}, peers: readonly object[] = []) =>
     peers: peers as (typeof linked)[],
   });
 
-// i[verify ctl.doctor]
 it('says in which direction the clocks differ, from a minute on', () => {
   const clock = (leader_clock_ahead_secs: number) =>
     findings({ leader_clock_ahead_secs }).find(({ check }) => check === 'clock');
@@ -51,7 +50,6 @@ it('says in which direction the clocks differ, from a minute on', () => {
   });
 });
 
-// i[verify ctl.doctor]
 it('names members without a link', () => {
   const away = {
     ...linked,
@@ -70,14 +68,12 @@ it('names members without a link', () => {
   ]);
 });
 
-// i[verify ctl.doctor]
 it('finds nothing wrong with a machine without QUIC, and advises to switch TCP on', () => {
   const ports = (quic: string | null, tcp: string | null) =>
     findings({ carriers: { quic, tcp } }).find(({ check }) => check === 'ports')?.state;
   expect([ports('no build', null), ports(null, 'switched off')]).toEqual(['good', 'advice']);
 });
 
-// i[verify ctl.doctor]
 it('looks up each advertised host name in DNS', async () => {
   const lookUp = async (name: string) => {
     if (name === 'clinic-7.example.org') return ['192.0.2.7'];

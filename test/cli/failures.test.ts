@@ -42,7 +42,7 @@ beforeEach(async () => {
 });
 afterEach(() => node.stop());
 
-// g[verify report.shared-failures] i[verify ctl.failures]
+// g[verify report.shared-failures]
 it('members with one cause share an entry, also in a pipe', async () => {
   await install(node.own);
   shops[2].hooks.manner = ({ environment: { OPERATION } }) => ({ exitCode: OPERATION === 'confirm' ? 9 : 0 });
@@ -68,7 +68,6 @@ it('members with one cause share an entry, also in a pipe', async () => {
   ]);
 });
 
-// i[verify ctl.folded-history]
 it('the failure of a trial outlasts its abort, and the history has one entry for each trial', async () => {
   await run('set release 2 --try-on shop-1 --bake 1s --promote --message spring');
   await run('set release bad --try-on shop-1 --bake 1s --promote --message summer');
@@ -87,7 +86,6 @@ it('the failure of a trial outlasts its abort, and the history has one entry for
   expect((await run('history --limit 5 --steps')).match(/^version/gm)).toHaveLength(5);
 });
 
-// i[verify ctl.failures]
 it("a program's repeated error is shown once", async () => {
   await install(shops[0], { tell_leader: true });
   shops[0].hooks.manner = ({ environment: { OPERATION, PARAM_VALUE } }) =>
@@ -98,7 +96,6 @@ it("a program's repeated error is shown once", async () => {
   expect((await run('trial', false)).match(/no table/g)).toHaveLength(1);
 });
 
-// i[verify ctl.failures]
 it('the reason of a paused trial is shown once', async () => {
   await shops[0].crash();
   await run('set release 2 --try-on shop-1 --bake 1s --accept untried');
@@ -107,7 +104,6 @@ it('the reason of a paused trial is shown once', async () => {
   expect((await run('trial --wait')).split(reason)).toHaveLength(2);
 });
 
-// i[verify ctl.failures]
 it.each([
   ['passes', 2],
   ['is aborted for them', 100],
@@ -211,7 +207,7 @@ it("the output of a failed undo hides the secrets of the member's other apps", a
   expect(await run('apps fleet menu', false)).toContain('the undo failed too: login with [secret]');
 });
 
-// i[verify ctl.wait-error] g[verify report.failed-undo]
+// g[verify report.failed-undo]
 it.each([true, false])(
   'a wait prints the error of the change, then of its undo, on stderr (terminal: %s)',
   async (terminal) => {

@@ -23,7 +23,6 @@ beforeAll(async () => {
 afterAll(() => node.stop());
 
 describe('the daily commands', () => {
-  // i[verify ctl.daily]
   it.each([
     ['get', 'frost'],
     ['params'],
@@ -40,7 +39,6 @@ describe('the daily commands', () => {
     expect(short.exitCode).toBe(name.endsWith('set') ? 1 : 0);
   });
 
-  // i[verify ctl.version]
   it('version names the programs and the settings, and needs no node', async () => {
     const version = packageVersion();
     expect(JSON.parse((await run('version', '--json')).stdout)).toEqual({
@@ -56,7 +54,6 @@ describe('the daily commands', () => {
 });
 
 describe('the help', () => {
-  // i[verify ctl.overview]
   it('has one row for every command of the program', async () => {
     const silent = new PassThrough();
     const { commands } = await describeCtl({ stdout: silent, stderr: silent, stdin: silent, env: {} });
@@ -66,7 +63,6 @@ describe('the help', () => {
     expect(listed.sort()).toEqual(declared.filter((name) => !short.includes(name)).sort());
   });
 
-  // i[verify ctl.overview]
   it.each([
     [[], /^Usage: seedling-ctl .*\n\n.*\n\nDeploy apps:\n {2}apps .*\n.*\n +seedling-ctl apps deploy /],
     [['grove'], /^Usage: seedling-ctl grove .*\n\n(?:.+\n)+\nDaily work:\n {2}param set /],
@@ -78,7 +74,6 @@ describe('the help', () => {
     expect(await ctl(['help', ...argv])).toEqual(help);
   });
 
-  // i[verify ctl.overview]
   it("separates the fleet's commands of apps from this machine's", async () => {
     const sections = (await ctl(['apps', '--help'])).stdout.split('\n\n');
     const below = (title: string) =>
@@ -87,7 +82,6 @@ describe('the help', () => {
     expect(below('For this machine:')).toEqual(expect.arrayContaining(['apply', 'logs', 'retry', 'trust']));
   });
 
-  // i[verify ctl.overview]
   it('has only the daily commands on a terminal, unless --help asks for all', async () => {
     const [alone, help] = [await ctl([], { terminal: true }), await ctl(['--help'], { terminal: true })];
     expect(alone).toMatchObject({
@@ -99,7 +93,6 @@ describe('the help', () => {
 });
 
 describe('a mistyped command', () => {
-  // i[verify ctl.nearest]
   it.each([
     ['memebrs', 'members'],
     ['ste a b', 'set'],
@@ -134,7 +127,6 @@ describe('a mistyped command', () => {
 });
 
 describe('the names for completions', () => {
-  // i[verify ctl.completion]
   it.each([
     ['get', 'frost\n'],
     ['set frost', ''],
@@ -149,7 +141,6 @@ describe('the names for completions', () => {
     expect(completed).toEqual({ exitCode: 0, stdout, stderr: '' });
   });
 
-  // i[verify ctl.completion]
   it('are none without a node, also when a killed one left its address behind', async () => {
     const silence = { exitCode: 0, stdout: '', stderr: '' };
     expect(await ctl(['__complete', '--data-dir', join(node.directory, 'none'), 'get'])).toEqual(silence);

@@ -27,7 +27,6 @@ beforeEach(async () => {
 });
 afterEach(() => node.stop());
 
-// i[verify ctl.followers]
 it('the members that follow a param are counted in the list, and before it is unset', async () => {
   listWith({ followers: undefined });
   expect((await run('grove params')).stdout).not.toContain('FOLLOWERS');

@@ -18,7 +18,6 @@ function onTerminal(show: (output: Output) => void): string {
   return written.join('');
 }
 
-// i[verify ctl.advice]
 it('prints each problem whose command must run on another machine', () => {
   const problems = sites.map((site) => problemOf('identity-conflict', site.label, { on: 'member', ...site }));
   const text = onTerminal((output) =>
@@ -27,7 +26,6 @@ it('prints each problem whose command must run on another machine', () => {
   for (const { label } of sites) expect(text).toContain(label);
 });
 
-// i[verify ctl.tables]
 it('keeps the advice of a silent member that is still linked', () => {
   const members = sites.map((site, index) => {
     const silent = { ...site, state: 'silent', problems: [] } as const;

@@ -41,7 +41,6 @@ async function pretendedNode(answerTo: (method: string) => object) {
   return { asked, run };
 }
 
-// i[verify ctl.too-old]
 it.each([
   ['names no release', {}, 'a Grove before 0.11.0'],
   ['has 0.13.0', { release: '0.13.0' }, 'Grove 0.13.0'],
@@ -60,7 +59,6 @@ it.each([
   );
 });
 
-// i[verify ctl.too-old]
 it.each(['0.14.0', '0.100.0', '1.0.0'])('a node of %s is operated', async (release) => {
   const { run } = await pretendedNode(() => ({ result: {}, release }));
   expect(await run('ping')).toMatchObject({ exitCode: 0, stdout: 'the node answers\n' });
@@ -76,7 +74,6 @@ it('a leader cannot add its advice to the standard output of `run`', async () =>
   expect(asked).toContain('/grove/run/route');
 });
 
-// i[verify ctl.foreign-answer]
 it.each([null, 7, {}, [{}]])('the result %j ends a command with bad_answer, in one line', async (result) => {
   const { run } = await pretendedNode(() => ({ result, release: '0.14.0' }));
   for (const line of ['status', 'members', 'history', 'apps fleet']) {
@@ -86,7 +83,6 @@ it.each([null, 7, {}, [{}]])('the result %j ends a command with bad_answer, in o
   }
 });
 
-// i[verify ctl.older-node]
 it.each([
   ['method', '/grove/of-a-later-release', {}],
   ['field', '/server/ping', { of_a_later_release: true }],

@@ -44,7 +44,7 @@ async function startLeader(quic = true) {
 }
 
 describe('seedling-ctl page', () => {
-  // w[verify ctl.page] i[verify server.caller] w[verify feed.operators]
+  // i[verify server.caller]
   it('acts with the name and the present role of the key, and ends when the key is revoked', async () => {
     const { pageAs, giveRole, run } = await startLeader();
     const { page, session } = await pageAs('admin');
@@ -80,7 +80,6 @@ describe('seedling-ctl page', () => {
     expect(await page.exited).toBe(3);
   });
 
-  // w[verify ctl.page-access]
   it('needs its own token, and refuses other sites, a taken port and an unknown key', async () => {
     const { pageAs, env } = await startLeader();
     await expect(servePage([], env)).rejects.toThrow(/exit code 3.*keys authorise/s);
@@ -96,7 +95,6 @@ describe('seedling-ctl page', () => {
     );
   });
 
-  // w[verify feed.operators] w[verify view.last-publish]
   it('shows the last publish and the next one, and leaves no observer in the node', async () => {
     const { node, pageAs, run } = await startLeader();
     const { system } = node.system.supervisor;
@@ -140,7 +138,6 @@ describe('seedling-ctl page', () => {
     }
   });
 
-  // w[verify ctl.page-restart]
   it('keeps its address and its session over a restart of the node', async () => {
     const { node, local, startAgain } = await startLeader();
     const page = await servePage(local);

@@ -60,7 +60,6 @@ async function publishRecipes(): Promise<void> {
 
 const unfollowed = (text: string) => ({ exitCode: 4, stderr: expect.stringContaining(text) });
 
-// i[verify ctl.result-last]
 it('status ends with a sentence per member and the operator’s next step', async () => {
   await fail(westport);
   const [rest, sentences] = (await run('status')).stdout.split('\n\n');
@@ -86,7 +85,6 @@ async function watch(words: string, env = {}) {
   return { exitCode, written, screen: lines.map((line) => line.split('\r\u001b[K').at(-1)) };
 }
 
-// i[verify ctl.result-last]
 it('on a terminal, status and set end with their result', async () => {
   await follow(westport);
   const { screen, written } = await watch('status');
@@ -96,7 +94,6 @@ it('on a terminal, status and set end with their result', async () => {
   expect((await run('set greeting ho')).stdout).toMatch(/^1 member follows.*\nset greeting, version/);
 });
 
-// i[verify ctl.advice]
 it('status prints one of many problems that the same command fixes', async () => {
   await publishRecipes();
   const { written } = await watch('status');
@@ -105,7 +102,6 @@ it('status prints one of many problems that the same command fixes', async () =>
   expect((await run('status')).stderr.match(/problem: app-/g)).toHaveLength(1);
 });
 
-// i[verify ctl.advice]
 it('on a terminal, status prints each failure that needs its own command', async () => {
   for (const number of [1, 2, 3, 4, 5]) {
     await node.own.set(`port-${number}`, 'bad');
@@ -114,7 +110,6 @@ it('on a terminal, status prints each failure that needs its own command', async
   expect((await watch('status')).written.match(/retry port-\d/g)).toHaveLength(5);
 });
 
-// i[verify ctl.tables]
 it('members that went off minutes apart share a sentence, without one from an hour before', async () => {
   node.grove.advance(3_600_000);
   for (const number of [1, 2, 3, 4, 5]) {
@@ -131,7 +126,6 @@ it('members that went off minutes apart share a sentence, without one from an ho
   expect((await run('status')).stdout.match(/off since/g)).toHaveLength(2);
 });
 
-// i[verify ctl.result-last]
 it('on a terminal, a promoted trial leaves no progress and no table behind', async () => {
   await follow(westport);
   const { screen, written } = await watch('set greeting hi --try-on Westport --bake 5s --promote --wait');
@@ -148,7 +142,6 @@ it('on a terminal, a promoted trial leaves no progress and no table behind', asy
   );
 });
 
-// i[verify ctl.result-last]
 it('a failed trial keeps its table, and a dumb terminal gets no escape codes', async () => {
   await follow(westport);
   const { exitCode, written } = await watch('set greeting bad --try-on Westport --wait', { TERM: 'dumb' });
@@ -156,7 +149,6 @@ it('a failed trial keeps its table, and a dumb terminal gets no escape codes', a
   expect(written).not.toContain('\u001b');
 });
 
-// i[verify ctl.rollout-order]
 it('the table is sorted by label, with removed members last, and JSON keeps the order of the payload', async () => {
   for (const [index, label] of ['annex', 'clinic-10', 'Clinic-2', 'clinic-1'].entries())
     await node.own.change({ kind: 'invite', member: { fp: String(index).repeat(64), label } });
@@ -172,7 +164,6 @@ it('the table is sorted by label, with removed members last, and JSON keeps the 
   expect(answer.split('"members":').at(-1)).toMatch(/"clinic-10".*"Clinic-2".*"clinic-1"/);
 });
 
-// i[verify ctl.interrupted]
 it('an interrupted wait ends with 4 and says that the version is published', async () => {
   const interrupt = new AbortController();
   expect(
@@ -180,7 +171,6 @@ it('an interrupted wait ends with 4 and says that the version is published', asy
   ).toMatchObject(unfollowed('version 5 is published, and these members are not up to date: Westport.'));
 });
 
-// i[verify ctl.wait] i[verify ctl.exit-codes]
 it('waiting ends with exit code 4 and names the reachable members that do not follow', async () => {
   await fail(westport);
   const waited = await run('grove rollout --wait --timeout 0.3');
@@ -191,7 +181,6 @@ it('waiting ends with exit code 4 and names the reachable members that do not fo
   });
 });
 
-// i[verify ctl.wait]
 it('waiting ends with exit code 0 as soon as every reachable member follows, and says so once', async () => {
   const { exitCode, stdout, stderr } = await run('set greeting hei --wait', { onStderr: settle });
   expect([exitCode, `${stdout}${stderr}`.match(/is confirmed by the reachable members/g)?.length]).toEqual([
@@ -199,7 +188,6 @@ it('waiting ends with exit code 0 as soon as every reachable member follows, and
   ]);
 });
 
-// i[verify ctl.wait]
 it('every command that publishes params can wait', async () => {
   for (const words of ['set greeting hei', 'grove apply -', 'grove revert 2', 'unset greeting']) {
     const { exitCode, stdout } = await run(`--json ${words} --timeout 0`, {
@@ -209,7 +197,6 @@ it('every command that publishes params can wait', async () => {
   }
 });
 
-// i[verify ctl.wait]
 it('a member that does not lead says where to wait', async () => {
   await run('grove hand-over Westport');
   settle();
@@ -222,7 +209,6 @@ it('lists members with their last known version and the time when they went off'
   expect((await run('grove members')).stdout).toMatch(/Mobile van +[0-9a-f]{12} +4 +off since \d\d:\d\d/);
 });
 
-// i[verify ctl.wait]
 it('--all also waits for members that are off', async () => {
   await node.own.set('greeting', 'hei');
   settle();
@@ -232,7 +218,6 @@ it('--all also waits for members that are off', async () => {
   );
 });
 
-// i[verify ctl.wait]
 it('a member that was lost after the awaited version fails the wait, although a later version is through', async () => {
   await node.addMember('Nelson');
   const interrupt = new AbortController();
@@ -251,7 +236,6 @@ it('a member that was lost after the awaited version fails the wait, although a 
   );
 });
 
-// i[verify ctl.wait]
 it('an undo ends the wait at once', async () => {
   await fail(westport, { confirm: { command: ['/bin/healthy'], for: '5s', within: '20s' } });
   expect((await run('grove rollout --timeout 3600')).exitCode).toBe(4);
@@ -263,7 +247,6 @@ it('an undo ends the wait at once', async () => {
   expect((await waiting).exitCode).toBe(4);
 });
 
-// i[verify ctl.wait-retried]
 it.each([
   [1, 0],
   [Number.POSITIVE_INFINITY, 4],
@@ -292,7 +275,6 @@ it.each([
   },
 );
 
-// i[verify ctl.wait-check]
 it.each([
   [1, 5, 'at a terminal', 0, 0],
   [1, 14, 'at a terminal', 4, 1],
@@ -317,7 +299,6 @@ it.each([
   },
 );
 
-// i[verify ctl.wait-check]
 it("a prepare that exits with 79 ends a script's wait early", async () => {
   westport.hooks.manner = () => ({ exitCode: 79 });
   const definition = appDefinitionSchema.parse({ app: 'shop', prepare: ['/bin/prepare'] });
@@ -328,7 +309,6 @@ it("a prepare that exits with 79 ends a script's wait early", async () => {
   expect(pauses.totalMs).toBeLessThan(60_000);
 });
 
-// i[verify ctl.wait-retried]
 it('a first change whose undo fails too ends the wait after one more try', async () => {
   const confirm = { command: ['/bin/healthy'], within: '1s' };
   await follow(westport, 'shop', {
@@ -349,7 +329,6 @@ it('a first change whose undo fails too ends the wait after one more try', async
   expect((await run('set shop fixed --wait')).exitCode).toBe(0);
 });
 
-// i[verify ctl.wait-retried]
 it('the failing undo of another app that has worked does not hold up the wait for an undone change', async () => {
   const confirm = { command: ['/bin/healthy'], within: '1s' };
   await node.own.set('motd', 'old');
@@ -410,7 +389,6 @@ it('an app that undid or still tries other params neither ends nor holds up the 
   expect([await stateAfter(3_000), await stateAfter(120_000)]).toEqual(['waiting', 'confirmed']);
 });
 
-// i[verify ctl.wait]
 it('without --timeout the wait lasts a minute, and the time that apps of members report', async () => {
   await follow(westport, 'greeting', { rest: '5m' });
   await node.own.set('greeting', 'hei');
@@ -445,7 +423,6 @@ function skipPauses() {
   return pauses;
 }
 
-// i[verify ctl.wait-quiet]
 it.each([
   ['rollout --all', 1, 4, 250],
   ['rollout --all', 300, 86, 5_000],
@@ -469,7 +446,6 @@ async function passTrial(value: string): Promise<TestNode> {
   return nelson;
 }
 
-// i[verify ctl.trial-wait]
 it.each([
   [
     'only warns of a member that fails in other apps',
@@ -494,7 +470,6 @@ it.each([
   }
 });
 
-// i[verify ctl.trial-wait]
 it('a promotion must reach another member, also when the leader fails in other apps only', async () => {
   await fail(node.own);
   for (const member of [await passTrial('good'), westport]) await member.stop();
@@ -517,7 +492,6 @@ it('a wait blames no version for a member that was not heard after the version b
   expect(error.message).not.toContain('likely cause');
 });
 
-// i[verify ctl.wait]
 it('prints a failure when it is reported, and goes on waiting for the next try', async () => {
   await follow(westport);
   const interrupt = new AbortController();
@@ -530,7 +504,7 @@ it('prints a failure when it is reported, and goes on waiting for the next try',
   expect((await waiting).stderr.match(/Westport: greeting failed .*exited with 3/g)).toHaveLength(1);
 });
 
-// i[verify ctl.wait-change] g[verify report.reason]
+// g[verify report.reason]
 it('ends the wait at once with the pattern that a value breaks, and sends nobody to the site', async () => {
   await follow(westport, 'greeting', { params: [{ name: 'value', pattern: '[a-z]+' }] });
   const waiting = run('set greeting 42 --wait');

@@ -28,7 +28,6 @@ beforeEach(async () => {
 });
 afterEach(() => node.stop());
 
-// i[verify ctl.diagnose]
 it('diagnose prints harmless text, also of the leader, and fails only without an exit code', async () => {
   await install(node.own, 'shop');
   node.own.hooks.manner = () => ({ exitCode: 3, output: 'a\tb\n\u001b[2J\r\n' });
@@ -44,7 +43,6 @@ it('diagnose prints harmless text, also of the leader, and fails only without an
   expect(await run('diagnose shop --on nelson extra')).toMatchObject({ exitCode: 2 });
 });
 
-// i[verify fleet.diagnose]
 it('a key that only reads can ask for neither, and the audit log has each diagnosis', async () => {
   const key = createEphemeralIdentity();
   await run(`keys authorise ${key.fingerprint} viewer --role read`);
@@ -59,7 +57,6 @@ it('a key that only reads can ask for neither, and the audit log has each diagno
   expect((await run('audit')).stdout.match(/diagnose shop on nelson/g)).toHaveLength(2);
 });
 
-// i[verify settings.restart]
 it('restart names whom it asks and whom it skips, and refuses an app that is not there', async () => {
   expect(await run('restart shpo --on nelson')).toMatchObject(refusal('shop?'));
   expect(await run('restart shop --on office')).toMatchObject(refusal('office reports no app shop'));
@@ -135,7 +132,6 @@ it('the wait for a restart fails for a member that is off, also if it leaves the
   expect(await restartAndWait('--on north --timeout 1', leave)).toMatchObject(notRestarted);
 });
 
-// i[verify settings.resume]
 it('apps resume --on needs an admin, names whom it asks, and waits until the hold has ended', async () => {
   const key = createEphemeralIdentity();
   await run(`keys authorise ${key.fingerprint} job --role publish`);
@@ -165,7 +161,6 @@ it('apps resume --on needs an admin, names whom it asks, and waits until the hol
   expect((await run('history --limit 1')).stdout).toContain('resume of shop on nelson');
 });
 
-// i[verify ctl.option-twice]
 it('an option that takes one value refuses a second, and quotes neither', async () => {
   for (const words of [
     'diagnose --on office --on=nelson',

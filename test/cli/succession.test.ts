@@ -43,7 +43,6 @@ describe('standbys', () => {
 });
 
 describe('taking over', () => {
-  // i[verify ctl.take-over]
   it('a takeover names the leader, asks for confirmation on a terminal, and changes nothing without a yes', async () => {
     await run('grove', 'leave', '--accept=leader-leaves');
     const leader = await node.addLeader();
@@ -61,7 +60,6 @@ describe('taking over', () => {
     expect(await run('revoke', 'node-3')).toMatchObject({ exitCode: 0 });
   });
 
-  // i[verify ctl.take-over]
   it.each([true, false])('a recovery abridges long values (on a terminal: %s)', async (terminal) => {
     const key = join(node.directory, 'grove.key');
     await run('grove', 'recovery-key', 'create', key);
@@ -75,7 +73,6 @@ describe('taking over', () => {
 });
 
 describe('the recovery key', () => {
-  // i[verify ctl.recovery-key]
   it('is written to a file that only its owner can read, and no file stays when the grove refuses it', async () => {
     const { path, remove } = temporaryDirectory();
     const file = join(path, 'grove.key');

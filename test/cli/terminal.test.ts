@@ -80,7 +80,6 @@ beforeAll(async () => {
 afterAll(() => node.stop());
 
 describe('on 80 columns', () => {
-  // i[verify ctl.columns]
   it.each([
     'status',
     'members',
@@ -108,7 +107,6 @@ describe('on 80 columns', () => {
     await expectToFit(line);
   });
 
-  // i[verify ctl.columns]
   it('an event is one line in a pipe, and fits a terminal', async () => {
     const { stdout } = await piped('events');
     expect(tooWide(stdout)).not.toEqual([]);
@@ -117,7 +115,6 @@ describe('on 80 columns', () => {
     expect(tooWide(await onTerminal('events')).filter((line) => !isFingerprint(line))).toEqual([]);
   });
 
-  // i[verify ctl.columns]
   it('a long word stays whole in a pipe, and is cut on a terminal', async () => {
     const key = 'k'.repeat(100);
     const file = join(node.directory, 'long.env');
@@ -126,7 +123,6 @@ describe('on 80 columns', () => {
     expect(tooWide(await onTerminal(`apply --dry-run ${file}`))).toEqual([]);
   });
 
-  // i[verify signing.line]
   it('a piped token is not repeated on stderr, and a terminal gets the line to paste', async () => {
     const { stdout, stderr } = await piped('token create');
     expect(stdout).toMatch(/^grovetoken1:\S+\n$/);
@@ -143,7 +139,6 @@ describe('on 80 columns', () => {
     expect(() => readConfiguration(['--help'], {}, 1)).toThrow(/^Usage(?:.{0,80}(?:\n|$))+$/);
   });
 
-  // i[verify ctl.tables]
   it('members begins with labels, and commands accept its fingerprints', async () => {
     const { stdout } = await run('members');
     for (const label of labels) expect(stdout).toContain(`\n${label}`);
@@ -158,12 +153,10 @@ describe('on 80 columns', () => {
     expect(stdout).toContain(`\n  \`seedling-ctl invite ${longLabel}\`\n`);
   });
 
-  // i[verify ctl.tables]
   it('rollout has one row for many members that stand alike', async () => {
     expect((await run('rollout')).stdout).toMatch(/^14 members {2}.*\n(?: {2}.*\n)* {2}clinic-1, clinic-2,/m);
   });
 
-  // i[verify ctl.columns]
   it.each([
     ['the node has stopped: no answer came in time', 'the node has stopped:\n  no answer came in time'],
     ['to end the trial run `trial abort --id 7` there', 'to end the trial run\n  `trial abort --id 7` there'],
@@ -190,7 +183,6 @@ describe('on 80 columns', () => {
 });
 
 describe('in a pipe', () => {
-  // i[verify ctl.columns]
   it.each(['params', 'status', 'get no-such-param-with-a-name-that-is-long-enough-to-be-broken'])(
     '%s breaks no line',
     async (line) => {
@@ -201,7 +193,6 @@ describe('in a pipe', () => {
   );
 });
 
-// i[verify ctl.nearest-name]
 it.each([
   ['set greeting hi --on nroth', 'north'],
   ['set greeting hi --try-on nroth', 'north'],
@@ -230,7 +221,6 @@ it.each([
   expect(text.replaceAll(/\n +/g, ' ')).toMatch(new RegExp(`^error: .*did you mean ${meant}\\?.*\n$`));
 });
 
-// i[verify ctl.nearest-name]
 it.each([
   ['token create --group norht', 'did you mean north?'],
   ['group add nroth clinic-1', 'did you mean north?'],
@@ -249,7 +239,6 @@ it('a misspelt --kind gets the nearest kind', async () => {
   expect((await run('set motd hi --kind multilne')).stderr).toContain('did you mean multiline?');
 });
 
-// i[verify ctl.bake-repeated]
 it.each([
   ['10', 'bake time: 10 seconds (for minutes, write --bake 10m)\n'],
   ['1h30m', 'bake time: 90 minutes\n'],
@@ -257,7 +246,6 @@ it.each([
   expect(await expectToFit('set motd hi --try-on office --dry-run --bake', time)).toContain(line);
 });
 
-// i[verify ctl.short-advice]
 it.each([
   ['status', '`seedling-ctl recovery-key create FILE`'],
   ['rollout', '`seedling-ctl invite district-hospital-'],
@@ -266,7 +254,6 @@ it.each([
   expect((await piped(line)).text).toContain(advice);
 });
 
-// i[verify ctl.words]
 it.each([
   'invite clinic-7',
   'version',

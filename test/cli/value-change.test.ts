@@ -4,14 +4,12 @@ import { valueChange } from '../../src/cli/value-change.ts';
 
 const certificate = Array.from({ length: 50 }, (_, line) => `line ${line} of the certificate`);
 
-// i[verify ctl.changed-lines]
 it('a short value stands on one line, old and new', () => {
   expect(valueChange('greeting', null, 'kia ora')).toEqual(['+ greeting = kia ora']);
   expect(valueChange('greeting', 'kia ora', 'hello')).toEqual(['~ greeting: kia ora → hello']);
   expect(valueChange('greeting', 'hello', null)).toEqual(['- greeting']);
 });
 
-// i[verify ctl.changed-lines]
 it('of a value with many lines only the changed ones are shown, with those around them', () => {
   const renewed = certificate.with(25, 'another line');
   expect(valueChange('ca-bundle', certificate.join('\n'), renewed.join('\n'))).toEqual([
@@ -25,7 +23,6 @@ it('of a value with many lines only the changed ones are shown, with those aroun
   ]);
 });
 
-// i[verify ctl.changed-lines]
 it('of a long line the place is shown where old and new part', () => {
   const long = 'x'.repeat(5_000);
   const [, gone = '', come = ''] = valueChange('allowed', `${long}, ana`, `${long}, ben`);
@@ -34,7 +31,6 @@ it('of a long line the place is shown where old and new part', () => {
   expect(Math.max(gone.length, come.length)).toBeLessThan(200);
 });
 
-// i[verify ctl.changed-lines] i[verify ctl.printable]
 it('a new value of many lines is cut with a hint, and nothing in it reaches the terminal as a command', () => {
   const lines = valueChange('ca-bundle', null, ['\u001b[2J', ...certificate].join('\n'));
   expect(lines[1]).toBe('    +\\u{1b}[2J');

@@ -68,7 +68,6 @@ beforeEach(async () => {
 });
 afterEach(() => node.stop());
 
-// i[verify ctl.green-is-published]
 it('a file ends with 4 behind a trial that one member has begun, and says when to apply it again', async () => {
   await run('set quiet-hours always --on westport');
   expect((await commit({ release: '2' })).exitCode).toBe(6);
@@ -100,7 +99,6 @@ it('a file with --promote ends with 4 when the waiting trial of its values needs
   });
 });
 
-// i[verify ctl.green-is-published]
 describe.each([
   ['overtakes', { motto: '2' }, {}],
   ['only changes a group beside', {}, { groups: { north: { members: ['annex'] } } }],
@@ -121,7 +119,6 @@ describe.each([
   });
 });
 
-// i[verify window.hurry]
 it('the printed commands hurry a commit through its trial and to the rest, and no other app', async () => {
   const hurry = async ({ said }: { said: string }) => {
     for (const [, words = ''] of said.matchAll(/`seedling-ctl (retry .*?)`/g)) await run(words);
@@ -133,7 +130,6 @@ it('the printed commands hurry a commit through its trial and to the rest, and n
     expect([ran('RELEASE', member), ran('KERNEL', member)]).toEqual([['1', '2'], ['1']]);
 });
 
-// i[verify ctl.change-lines]
 it('a dry run says that a trial would be aborted', async () => {
   await commit({ release: '2' });
   for (const { said } of [await commit({ release: '1' }, '--dry-run'), await run('undo --dry-run')])
@@ -141,7 +137,6 @@ it('a dry run says that a trial would be aborted', async () => {
   expect((await json('trial')).trial.state).toBe('confirming');
 });
 
-// i[verify ctl.absent-members]
 describe('the own value of an absent member', () => {
   const own = (label: string, motto: string) => ({ members: { [label]: { set: { motto } } } });
   const accepting = `${job} --accept absent-members`;
@@ -195,7 +190,7 @@ describe('the own value of an absent member', () => {
   });
 });
 
-// i[verify ctl.apply-groups-first] g[verify trial.first-values]
+// g[verify trial.first-values]
 it("a group's new member keeps only its followed values when the trial fails", async () => {
   await run(`invite ${'ab'.repeat(32)} picton`);
   const levels = {
@@ -399,7 +394,6 @@ describe('a trial that no member has begun', () => {
     expect(node.own.param('release')).toBe('2');
   });
 
-  // i[verify ctl.green-is-published]
   it('fails the job of a file with its values when it is taken up paused', async () => {
     await commit({ motto: '2' }, '--try-on annex --bake 3m --promote');
     await node.own.change({ kind: 'revoke', fp: westport.fingerprint });
@@ -444,7 +438,6 @@ describe('a frozen member', () => {
     expect([node.own.param('release'), ran('RELEASE')]).toEqual(['2', ['1']]);
   });
 
-  // i[verify ctl.green-is-published]
   it('fails a file with a value for its group, also while the rest waits for a window', async () => {
     await run('set quiet-hours never --on annex');
     const levels = { groups: { north: { members: ['annex'], set: { release: '3' } } } };

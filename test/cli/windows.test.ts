@@ -51,7 +51,6 @@ const waits = {
   stderr: expect.stringContaining('windows: annex until Thu 2026-05-07 19:00 +00:00'),
 };
 
-// i[verify window.wait]
 it('a wait ends with 6 and the time when only members with a closed window are left', async () => {
   for (let index = 0; index < 30; index += 1) await follow(annex, `app-${index}`, 'release');
   expect(await run('set release 2 --wait')).toMatchObject(waits);
@@ -187,7 +186,6 @@ it('a terminal does not call the wait for a window an error', async () => {
   expect(ended).toMatchObject({ exitCode: 6, stderr: expect.not.stringContaining('error') });
 });
 
-// i[verify window.undo]
 it('undo names the members that ran the change and will wait, and how to hurry them', async () => {
   await run('set release 2');
   const { seq } = node.own;
@@ -201,7 +199,6 @@ it('undo names the members that ran the change and will wait, and how to hurry t
   expect(westport.hooks.runs.map(({ environment }) => environment.PARAM_VALUE)).toEqual(['1', '2', '1']);
 });
 
-// i[verify window.stored-unclear]
 it('status names stored hours with two meanings, until they are set again', async () => {
   await run('set motto 19:00-06:00,Sat-Sun');
   await run('set quiet-hours 19:00-06:00,Sat-Sun --on annex --accept unclear-hours');
@@ -210,7 +207,6 @@ it('status names stored hours with two meanings, until they are set again', asyn
   expect((await run('status')).said).not.toContain('two meanings');
 });
 
-// i[verify window.checked]
 it('the leader names a window that cannot be read, before and after the publish', async () => {
   expect((await run('set quiet-hours nights --dry-run --accept unclear-hours')).stderr).toContain(
     'shop on annex: its window quiet-hours cannot be read',
@@ -221,7 +217,6 @@ it('the leader names a window that cannot be read, before and after the publish'
   );
 });
 
-// i[verify window.guarded]
 it('changed hours that are unclear meet a guard with the cause, and unchanged ones do not', async () => {
   for (const [hours, cause] of [
     ['9-5 --on annex', 'quiet-hours of annex cannot be read (a time may be am or pm)'],
@@ -241,13 +236,11 @@ it('changed hours that are unclear meet a guard with the cause, and unchanged on
     expect((await run(`set ${words}`)).exitCode, words).toBe(0);
 });
 
-// i[verify window.echoed]
 it('set says how it read the hours', async () => {
   const { stdout } = await ctl(['--data-dir', node.directory, 'set', 'quiet-hours', '9pm-5am UTC']);
   expect(stdout).toContain('read as a window: daily from 21:00 to 05:00 the next day, in UTC');
 });
 
-// i[verify window.split-secret]
 it('the leader warns of a secret that two apps of a member take at different hours', async () => {
   const params = [{ name: 'value', secret: true }];
   for (const member of [annex, westport]) {

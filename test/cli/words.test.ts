@@ -5,7 +5,6 @@ import { commandWords } from '../../src/cli/words.ts';
 const words = (text: string) => commandWords(text, '--on-change');
 
 describe('the words of a command', () => {
-  // i[verify ctl.app-command]
   it.each([
     ['/bin/true', ['/bin/true']],
     ['  run   twice ', ['run', 'twice']],
@@ -21,7 +20,6 @@ describe('the words of a command', () => {
     expect(words(text)).toEqual(expected);
   });
 
-  // i[verify ctl.app-command]
   it.each([
     ['echo hi > /tmp/x', /no shell reads this, so > means nothing: name one/],
     ['echo hi 2>&1', /2>&1/],

@@ -71,7 +71,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([...files(), read('ran')]).toEqual(['1', '1', 'changed >1\n']);
     });
 
-    // i[verify app.all-or-none]
     it.each([
       ['cannot be rendered', () => ({ target: path('b.conf'), template_file: path('missing') })],
       ['cannot be written', () => file('missing/b.conf')],
@@ -83,7 +82,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(statSync(path('a.conf')).mode & 0o777).toBe(0o640);
     });
 
-    // i[verify app.check]
     it('shows the candidate to the check of a file before any file is replaced', async () => {
       const check = shell(
         'echo "$(cat a.conf) $(basename {{file}}) $(cat {{file}})" >> seen; grep -qx "[0-9]" {{file}}',
@@ -100,7 +98,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       ]);
     });
 
-    // i[verify app.check]
     it('puts the files back and runs nothing when the check of the app fails', async () => {
       define({ check: shell('echo looked; cat a.conf b.conf | grep -qx "[0-9]*"') });
       expect(await change('x')).toMatchObject({
@@ -114,7 +111,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([...files(), read('ran')]).toEqual(['1', '1', 'changed >1\n']);
     });
 
-    // i[verify app.check-in-place]
     it.each([
       [
         'names a value and the target',
@@ -145,7 +141,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(read('a.conf')).toBe('1');
     });
 
-    // i[verify app.check-in-place]
     it('returns to the last good files although the check of one reads a broken other one', async () => {
       const check = shell('test -s {{file}} && ! grep -qs x a.conf');
       define({ confirm: true, render: [file('a.conf'), file('b.conf', { check })] });
@@ -156,7 +151,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([(await change('1')).failure, ...files()]).toEqual([null, '1', '1']);
     });
 
-    // i[verify app.check-in-place]
     it.each([{}, { confirm: true }])(
       'repairs a broken file that became the last good one, with %j',
       async (more) => {
@@ -170,7 +164,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       },
     );
 
-    // i[verify app.check-in-place]
     it('adds a file whose check reads a broken other one, and never places a refused new file', async () => {
       const check = shell('cat b.conf >> seen; grep -qx "[0-9]" {{file}} && ! grep -q x a.conf');
       define({ render: [file('a.conf')] });
@@ -180,7 +173,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([(await change('1')).failure, ...files()]).toEqual([null, '1', '1']);
     });
 
-    // i[verify app.check-in-place]
     it('replaces a broken file on which the check hangs', async () => {
       const check = { ...shell('! grep -qs x a.conf || exec tail -f /dev/null'), timeout_ms: 2_000 };
       define({ render: [file('a.conf')] });
@@ -189,7 +181,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([(await change('1')).failure, read('a.conf')]).toEqual([null, '1']);
     });
 
-    // i[verify app.check-in-place]
     it('replaces a broken script that keeps the check from starting', async () => {
       const script = file('a.conf', { template: '#!/bin/{{size}}\n', mode: '0755' });
       define({ render: [script, file('b.conf')] });
@@ -198,7 +189,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([(await change('sh')).failure, read('b.conf')]).toEqual([null, 'sh']);
     });
 
-    // i[verify app.check-in-place]
     it('replaces a broken file that the earlier values cannot give again', async () => {
       define({ render: [file('a.conf', { check: shell('test -e {{file}} && ! grep -qs x a.conf') })] });
       await change('1');
@@ -208,7 +198,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([outcome.failure, read('a.conf')]).toEqual([null, '2']);
     });
 
-    // i[verify app.check-in-place]
     it('runs a check of a value before its file is written, also in a script of its own', async () => {
       writeFileSync(path('guard'), 'cat a.conf >> seen; test "$PARAM_SIZE" = 1');
       define({ render: [file('a.conf', { check: shell('. ./guard') })] });
@@ -220,7 +209,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(read('seen')).not.toContain('x');
     });
 
-    // i[verify app.check-in-place]
     it("shows a check nobody's edit, and leaves no refused file after an undo", async () => {
       const check = shell('cat {{file}} >> seen; grep -qx "[0-9]" {{file}}');
       define({ render: [file('a.conf', { check })] });
@@ -262,7 +250,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(files()).toEqual(['1', '1']);
     });
 
-    // i[verify app.undo] i[verify app.journal]
     it('undoes two unconfirmed changes to the confirmed one, also in another process', async () => {
       define({ confirm: true });
       await change('1');
@@ -277,7 +264,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       ]);
     });
 
-    // i[verify app.undo]
     it('undoes a first change to the earlier files, and takes new ones away', async () => {
       writeFileSync(path('a.conf'), 'before');
       define({ confirm: true });
@@ -286,7 +272,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect([...files(), read('ran')]).toEqual(['before', null, 'changed >1\nundo 1>\n']);
     });
 
-    // i[verify app.undo]
     it('undoes a wrong template although the values are the last good ones', async () => {
       define({ confirm: true });
       await change('1');
@@ -297,7 +282,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(files()).toEqual(['1', '1']);
     });
 
-    // i[verify helper.last-good]
     it('runs the health check of the last good definition when the request names that one', async () => {
       define({ confirm: { command: ['/bin/true'] } });
       const good = { definition, isEarlierDefinition: true, values: { size: '1' } };
@@ -311,7 +295,7 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(outcome.failure).toBeNull();
     });
 
-    // g[verify change.last-good] i[verify helper.last-good]
+    // g[verify change.last-good]
     it('undoes a definition with the last good one, whose template is gone and whose file was edited', async () => {
       writeFileSync(path('a.tpl'), 'good {{size}}\n', { mode: 0o644 });
       define({ confirm: true, render: [{ target: path('a.conf'), template_file: path('a.tpl') }] });
@@ -373,7 +357,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       });
     });
 
-    // i[verify app.first-undo]
     it('runs on_first_undo in place of the command, unless there are last good values', async () => {
       define({ confirm: true, on_first_undo: shell('test -e a.conf || echo "$OPERATION" >> ran') });
       await change('1');
@@ -415,7 +398,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
       expect(await confirm('probe', '2')).toMatchObject({ failure: { step: 'confirm' } });
     });
 
-    // i[verify app.replaced-secrets]
     it('hides the secrets that the node knows in the output of a command', async () => {
       define({ on_change: shell('echo was Kereru') });
       const asked = { ...request('1'), knownSecrets: ['Kereru'] };
@@ -454,7 +436,6 @@ export function appChangesContract(name: string, open: () => ChangesHarness | Pr
         expect(heard).toMatchObject(end === 'stop' ? [{ failure: { step: 'check' } }] : []);
       });
 
-      // i[verify app.journal]
       it('the next process puts the files back', async () => {
         const { running, slow } = await beginSlowCheck({ done: () => {} });
         // The id of another task, so that the first process is not woken by the end of its check.

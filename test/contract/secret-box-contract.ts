@@ -13,7 +13,6 @@ export function secretBoxContract(name: string, make: () => SecretBox): void {
       return result.value;
     };
 
-    // i[verify app.secrets-at-rest]
     it('opens what it sealed, and the sealed text shows nothing of it', () => {
       const box = make();
       const property = fc.property(fc.string({ unit: 'grapheme', maxLength: 300 }), (value) => {
@@ -25,7 +24,6 @@ export function secretBoxContract(name: string, make: () => SecretBox): void {
       expect(sealIn(box, 'hunter2')).not.toBe(sealIn(box, 'hunter2'));
     });
 
-    // i[verify app.secrets-at-rest]
     it('opens a secret only for the app and the param it was sealed for', () => {
       const box = make();
       const text = sealIn(box, 'hunter2');
@@ -38,7 +36,6 @@ export function secretBoxContract(name: string, make: () => SecretBox): void {
       }
     });
 
-    // i[verify app.secrets-at-rest]
     it('refuses a sealed value with a single changed character', () => {
       const box = make();
       const text = sealIn(box, 'hunter2');

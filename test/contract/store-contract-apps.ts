@@ -121,7 +121,6 @@ export function apps(store: () => DeployStore): void {
     expect(store().apps.mappings()).toEqual([]);
   });
 
-  // i[verify app.left-secrets]
   it('keeps the newest secrets of removed apps for their own files only, and no plain value', () => {
     const { apps } = store();
     const plain = definitionOf('web');

@@ -29,7 +29,6 @@ function time(manual: ManualClock) {
   };
 }
 
-// i[verify daemon.address-file]
 it('replaces a leftover file at once, and stays until the node removes it', () => {
   writeFileSync(path(), '127.0.0.1:1\n');
   const file = write();
@@ -39,7 +38,6 @@ it('replaces a leftover file at once, and stays until the node removes it', () =
   expect(readdirSync(dataDir)).toEqual([]);
 });
 
-// i[verify daemon.address-file]
 it('is reported as a problem while it cannot be written, and written as soon as possible', () => {
   const said: string[] = [];
   mkdirSync(path());
@@ -55,7 +53,6 @@ it('is reported as a problem while it cannot be written, and written as soon as 
   expect(said).toEqual(['the addresses of this node could be written now']);
 });
 
-// i[verify daemon.address-file]
 it('is not written after its removal was requested, and a directory in its place stays', () => {
   mkdirSync(path());
   const file = write();

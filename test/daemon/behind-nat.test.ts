@@ -104,7 +104,6 @@ async function stranger() {
   return { endpoint, signer: createNodeSigner(identity), host: 'site' };
 }
 
-// i[verify nat.dialled]
 it.each([
   { source: '203.0.113.7:7891', own: '192.168.1.2:7891', isDoubtful: true },
   { source: '192.168.1.3:7891', own: '192.168.1.2:7891', isDoubtful: false },
@@ -117,7 +116,7 @@ it.each([
 );
 
 describe('a leader that cannot be dialled', () => {
-  // g[verify membership.join-dialled] i[verify nat.dialled]
+  // g[verify membership.join-dialled]
   it('takes its first member by dialling it, and both say who was dialled', async () => {
     const { office, hub } = await officeAndHub();
     expect(await hub.json('grove', 'peers')).toMatchObject([{ label: 'office', direction: 'inbound' }]);
@@ -167,7 +166,6 @@ describe('a leader that cannot be dialled', () => {
     expect(timers).toHaveLength(1);
   });
 
-  // i[verify nat.ways-out]
   it('is explained with NAT and the three ways out when nobody dials', async () => {
     const [office, site] = await Promise.all([start(), start()]);
     await office.run('grove', 'init', '--label', 'office');
@@ -226,7 +224,7 @@ it('the version that admits a machine has its keys: directly, through a member, 
 });
 
 describe('a member that passes an enrolment on', () => {
-  // g[verify enrolment.reachable] g[verify enrolment.passed-on] i[verify nat.single-hub]
+  // g[verify enrolment.reachable] g[verify enrolment.passed-on]
   it('is named first in a token, and makes a machine a member', async () => {
     const { office, hub, token } = await starWithToken(1);
     expect(token.invite.inviters.map(({ address }) => address)).toEqual([hub.address, closedPort]);
@@ -280,7 +278,7 @@ describe('a member that passes an enrolment on', () => {
     await soon(() => expect(stateOf(site)).toBe('following'));
   });
 
-  // g[verify enrolment.refused] i[verify daemon.join]
+  // g[verify enrolment.refused]
   it('names a machine with a withdrawn token to the leader, and the machine asks until it is invited', async () => {
     const { office, heard, id, token } = await starWithToken(1);
     await office.run('token', 'withdraw', id);
@@ -296,7 +294,6 @@ describe('a member that passes an enrolment on', () => {
     await soon(() => expect(stateOf(site)).toBe('following'));
   });
 
-  // i[verify daemon.join]
   it('is not asked again by a refused machine that has joined by hand and left', async () => {
     const { office, heard, id, token } = await starWithToken(1);
     await office.run('token', 'withdraw', id);

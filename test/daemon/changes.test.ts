@@ -41,7 +41,7 @@ async function twoGroups(): Promise<OperatedNode> {
   return leader;
 }
 
-// g[verify report.change] i[verify ctl.wait-change]
+// g[verify report.change]
 describe('the --wait of a change', () => {
   it('ends with 4 while the only member that gets or follows a value is off, also when it is repeated', async () => {
     const [leader, , away] = (await groveOf('hub', 'away')) as Three;
@@ -70,7 +70,6 @@ describe('the --wait of a change', () => {
     expect(await waiting).toMatchObject({ exitCode: 4, stderr: expect.stringContaining('overtaken') });
   });
 
-  // i[verify settings.undo-failed]
   it('only warns of an app that fails with other params, and the leader knows which version failed there', async () => {
     const [leader, site] = (await groveOf('site')) as Three;
     await install(site, 'web', 'release', 'colour');
@@ -87,7 +86,7 @@ describe('the --wait of a change', () => {
     expect(await site.json('params')).toMatchObject([{ name: 'colour' }, { name: 'ntp' }]);
   });
 
-  // i[verify settings.unfollowed] g[verify report.missing]
+  // g[verify report.missing]
   it('takes an app on its default for well, and names a followed name only if the new one is a likely slip', async () => {
     const [leader, site] = (await groveOf('site')) as Three;
     await install(site, 'clock', 'ntp-server');
@@ -100,7 +99,7 @@ describe('the --wait of a change', () => {
     await leader.run('unset', 'ntp-server', '--wait', '--all');
   });
 
-  // i[verify settings.unfollowed] i[verify settings.concerns] g[verify report.followers]
+  // g[verify report.followers]
   it('counts watchers as followers, in a grove without apps and in one with apps', async () => {
     const [leader, site] = (await groveOf('site')) as Three;
     await leader.run('set', 'motd', 'one');
@@ -118,7 +117,6 @@ describe('the --wait of a change', () => {
   });
 });
 
-// i[verify ctl.apply-turns]
 describe('a file with the values of a passed trial', () => {
   it('is judged by its other changes too, and takes the trial through its own waves before it promotes', async () => {
     const [leader, site] = (await groveOf('site')) as Three;
@@ -137,7 +135,6 @@ describe('a file with the values of a passed trial', () => {
   });
 });
 
-// i[verify ctl.unconfirmed-once]
 it('a job that tries a file ends with 4 once for a value of a site that is off, and once for one of its group', async () => {
   const [leader, , away] = (await groveOf('hub', 'away')) as Three;
   await install(away, 'web', 'printer', 'motd');
@@ -158,7 +155,6 @@ it('a job that tries a file ends with 4 once for a value of a site that is off, 
   ]);
 });
 
-// i[verify settings.undo]
 describe('undo', () => {
   it('takes back one version with its secrets and groups, and leaves what changed later', async () => {
     const leader = await twoGroups();
@@ -241,7 +237,6 @@ describe('undo', () => {
 });
 
 describe('groups', () => {
-  // i[verify settings.group-move] i[verify settings.group-effects]
   it('move a member in one version, which names its new values', async () => {
     const leader = await twoGroups();
     const move = ['grove', 'group', 'move', 'north', 'south', 'a'];
@@ -258,7 +253,6 @@ describe('groups', () => {
       expect((await leader.attempt('grove', 'group', 'move', ...words)).exitCode).toBe(1);
   });
 
-  // i[verify settings.group-rename]
   it('keep their values, secrets and tokens through a rename and its undo', async () => {
     const [leader] = (await groveOf('site')) as Three;
     await leader.run('grove', 'group', 'add', 'north', 'site');
@@ -292,7 +286,6 @@ describe('groups', () => {
     });
   });
 
-  // i[verify settings.file-groups]
   it('in a file outlast enrolments and revocations, but no rename and no empty list', async () => {
     const leader = await twoGroups();
     await leader.run('grove', 'token', 'create', '--group', 'north');
@@ -316,7 +309,6 @@ describe('groups', () => {
   });
 });
 
-// i[verify settings.undo-gap]
 describe('a leader that lacks the predecessor of a version', () => {
   /** Restores the leader from a backup that lacks a new price and these commands. */
   async function restoredAfter(...commands: readonly (readonly string[])[]) {

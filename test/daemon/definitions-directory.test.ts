@@ -8,7 +8,6 @@ import { StoreError } from '../../src/store/index.ts';
 import { TestGrove } from '../actors/test-grove.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
-// i[verify daemon.apps-directory]
 it.each(['audit', 'app'])(
   'a definition is a problem while its %s cannot be stored, and is applied when there is room',
   async (part) => {
@@ -51,7 +50,6 @@ it('a file that a signed app replaces while the directory is applied is no probl
   });
 });
 
-// i[verify daemon.system-apps]
 it('a helper that does not answer at the start is asked again', async () => {
   const grove = new TestGrove();
   onTestFinished(() => grove.close());

@@ -76,7 +76,6 @@ it('a node describes itself six times a minute, without secrets and without the 
   expect(await node.run('audit')).toContain('diagnose the node on office');
 });
 
-// i[verify ctl.diagnose-group]
 it('each member of a group is asked, and one that is off fails the command after the others have answered', async () => {
   const [leader, nelson, picton] = (await groveOf('nelson', 'picton')) as [
     OperatedNode,

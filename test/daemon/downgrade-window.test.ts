@@ -6,7 +6,6 @@ import type { ControlSources } from '../../src/daemon/control/control-sources.ts
 import { downgradeWindowProblem } from '../../src/operator/downgrade-window.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
-// i[verify daemon.downgrade-window]
 it('a node refuses changes when lstat of may-go-back fails with another error than ENOENT', () => {
   const dataDir = join(temporaryDirectory(), 'loop');
   const problem = () => downgradeWindowProblem({ dataDir, startedMs: 0 } as ControlSources);

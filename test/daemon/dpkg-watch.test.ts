@@ -10,7 +10,6 @@ import { systemClock } from '../../src/daemon/system-ports.ts';
 import { DpkgWatch } from '../../src/deploy/helper/node/dpkg-watch.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
-// i[verify app.dpkg-broken]
 it.runIf(process.platform === 'linux')(
   'names a package that stays unfinished, but not during an installation',
   async () => {

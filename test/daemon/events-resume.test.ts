@@ -3,7 +3,6 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../src/daemon/node.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 
-// i[verify ctl.events-resume]
 it('events --follow misses no event of a restart, although it had printed none', async () => {
   const { path: dataDir, remove } = temporaryDirectory();
   const start = () => startNode({ dataDir, listen: ['127.0.0.1:0'] });

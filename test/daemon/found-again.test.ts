@@ -79,7 +79,7 @@ it('found-again --keep-leader lists those leaders, and gives none of them a key'
   expect(secrets.map(({ readers }) => readers)).toEqual(Array(3).fill([founder.fingerprint]));
 });
 
-// g[verify membership.back-named] g[verify membership.back-guarded] i[verify grove.recovery-answer]
+// g[verify membership.back-named] g[verify membership.back-guarded]
 it('found-again names a revoked member that an earlier version brings back', async () => {
   const [office, founder] = (await groveOf('clinic-1', 'clinic-2')) as Four;
   const trusted = await spread(office, founder);

@@ -110,7 +110,6 @@ it.each([
   await expect(runOnce(volume)).rejects.toThrow('oi.key is open to other users');
 });
 
-// i[verify ctl.doctor-rights]
 it.each([
   { volume: 'of a group', mode: 0o2775, owner: 0, steps: 2 },
   { volume: 'of a group that everybody can write', mode: 0o2777, owner: 0, steps: 3 },
@@ -137,7 +136,6 @@ it.each([
   },
 );
 
-// i[verify ctl.doctor-rights]
 it.each([
   { volume: 'a group volume whose key is root’s', mode: 0o2770, odd: 0, usual: 1000 },
   { volume: 'root’s own directory whose key is a user’s', mode: 0o700, odd: 1000, usual: 0 },

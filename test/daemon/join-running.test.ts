@@ -74,7 +74,6 @@ describe('a node without the setting listen', () => {
     return invite.value;
   }
 
-  // i[verify daemon.listen-default]
   it.each([{ tcp: false }, { quic: false }])(
     'moves back only while no join has succeeded: %j',
     async (carriers) => {
@@ -114,7 +113,6 @@ describe('a node without the setting listen', () => {
     },
   );
 
-  // i[verify daemon.listen-default]
   it.each([{ tcp: false }, { quic: false }])(
     'moves to all addresses for another machine, keeps its connections, and stays there after a restart: %j',
     async (carriers) => {

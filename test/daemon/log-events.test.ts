@@ -19,7 +19,6 @@ function levelOf(type: string, data: { readonly [key: string]: Json }): string {
   return levels.join();
 }
 
-// i[verify daemon.log-levels]
 it.each([
   ['OperationFinished', { outcome: 'succeeded' }, 'info'],
   ['OperationFinished', { outcome: 'failed' }, 'warn'],
@@ -35,7 +34,6 @@ it.each([
   expect(levelOf(type, data)).toBe(level);
 });
 
-// i[verify daemon.log-journal]
 it('an entry for the journal is one line, whatever its texts contain, and stays JSON on request', () => {
   const json = `${JSON.stringify({ level: 50, time: 'now', app: 'shop', detail: 'a b', msg: 'one\n<0>two' })}\n`;
   expect(journalLine(json, { keepsJson: false })).toBe('<3>one\\u{a}<0>two app=shop detail="a b"\n');

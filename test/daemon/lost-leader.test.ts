@@ -31,7 +31,6 @@ async function groveWithStandby() {
 
 // g[verify terms.key-place]
 describe('a recovery key that `standby add` made', () => {
-  // i[verify grove.left-behind] i[verify backup.whole]
   it('is a problem of the next leader, until the operator shows it the key from the backup', async () => {
     const { office, spare, stick } = await groveWithStandby();
     expect(await office.run('backup', stick)).toContain('recovery key');
@@ -204,7 +203,6 @@ it('a hand-over is guarded while its member or another standby is off, and its r
   await office.run('hand-over', 'next');
 });
 
-// i[verify restore.keys] i[verify keys.confirm]
 it('the remote keys of a restored node wait until they are confirmed or authorised again', async () => {
   const [lost] = (await groveOf()) as [OperatedNode];
   const backup = join(temporaryDirectory(), 'backup');
@@ -259,7 +257,6 @@ it('`status` and a dry run say that a leader refuses changes because it was told
   await office.run('set', 'door', 'shut', '--accept', 'holding,told-removed');
 });
 
-// i[verify daemon.downgrade-window]
 it('a node accepts no change and no new machine while its upgrade may go back, and says until when', async () => {
   const [office] = (await groveOf('site')) as [OperatedNode];
   await office.run('keys', 'authorise', 'ab'.repeat(32), 'ci');

@@ -7,7 +7,6 @@ import { postMessage } from '../../src/daemon/notifier/post-message.ts';
 import { startReceiver } from '../support/receiver.ts';
 import { codesOf, operatedNode } from './secret-nodes.ts';
 
-// i[verify notify.post]
 it('posts only the text, with the user and the password of the URL, and follows no redirect', async () => {
   const receiver = await startReceiver();
   const post = (url: string) => postMessage(url, 'kia ōra', new AbortController().signal);
@@ -30,7 +29,6 @@ it('posts only the text, with the user and the password of the URL, and follows 
   expect(await post(receiver.url.replace('http', 'https'))).toBe('EPROTO');
 });
 
-// i[verify notify.post]
 it('keeps a `%` in the password that is not a percent escape', async () => {
   const receiver = await startReceiver();
   const url = receiver.url.replace('//', '//ana:100%s@f%65%@');
@@ -38,7 +36,6 @@ it('keeps a `%` in the password that is not a percent escape', async () => {
   expect(receiver.requests[0]?.headers.authorization).toBe(`Basic ${btoa('ana:100%s@fe%')}`);
 });
 
-// i[verify notify.secret] i[verify notify.failing]
 it('shows a delivery that keeps failing as a problem, and the URL in no log, answer, actor or bug report', async () => {
   const receiver = await startReceiver();
   receiver.status = 404;

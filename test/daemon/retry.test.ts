@@ -30,7 +30,7 @@ async function undoneOnSite() {
 }
 
 describe('a value that a member has undone', () => {
-  // i[verify settings.retry] g[verify retry.wait] i[verify settings.concerns]
+  // g[verify retry.wait]
   it('is tried again by retry, whose wait ends with the result of that try', async () => {
     const { leader, failed, tries, fix } = await undoneOnSite();
     expect(failed.stdout).toContain('1 member follows release, 1 has no app that does');
@@ -45,7 +45,6 @@ describe('a value that a member has undone', () => {
     expect(await leader.json('undo', '--dry-run')).toMatchObject({ undone: seq });
   });
 
-  // i[verify settings.set-again]
   it('is tried again by set, and not by an unchanged apply or a dry run', async () => {
     const { leader, tries, fix } = await undoneOnSite();
     const { seq } = payloadOf(leader);
@@ -66,7 +65,6 @@ describe('a value that a member has undone', () => {
   });
 });
 
-// i[verify daemon.retry-definitions]
 it('a retry reads a refused definition again, and leaves the edit of an applied one for a reload', async () => {
   const { path: appsDir, remove } = temporaryDirectory();
   onTestFinished(remove);

@@ -109,7 +109,6 @@ it('found-again advises a new value for each secret that the lost leader could r
   expect(printed).not.toContain('set greeting');
 });
 
-// i[verify grove.recovery-answer]
 it('found-again names the trial that it ends, and shows a secret that it could not carry as unreadable', async () => {
   const [leader, next] = (await groveOf('clinic-1')) as Three;
   await leader.run('grove', 'param', 'set', 'own-key', 'one', '--kind', 'password', '--on', 'office');
@@ -146,7 +145,7 @@ it('standby add waits for a member whose first link is a moment away', async () 
   expect(await added).toMatchObject({ exitCode: 0 });
 });
 
-// g[verify payload.room] i[verify ctl.secret-warning]
+// g[verify payload.room]
 it('apply refuses a password as plain text, and status warns of a grove that is four fifths full', async () => {
   const [leader] = (await groveOf()) as Three;
   const file = join(temporaryDirectory(), 'params.json');

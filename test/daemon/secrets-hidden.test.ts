@@ -25,7 +25,6 @@ const words = /Kereru|Totara|Rimutaka/;
 const tags = ['{{word}}', '{{{word}}}', ...helperNames.map((helper) => `{{word | ${helper}}}`)];
 const runs = { seed: Number(process.env.SECRET_SEED ?? 1), numRuns: Number(process.env.SECRET_RUNS ?? 6) };
 
-// i[verify app.secret-forms] i[verify app.earlier-secrets]
 it('no answer, event, log line or stored byte has a password in any form that a template writes', async () => {
   const heard: string[] = [];
   const write = (...line: unknown[]) => void heard.push(JSON.stringify(line));
@@ -79,7 +78,6 @@ it('no answer, event, log line or stored byte has a password in any form that a 
   await fc.assert(property, { ...runs, endOnFailure: true });
 });
 
-// i[verify app.replaced-secrets]
 it('hides a password that was replaced or dropped, when a command prints its own copy of it', async () => {
   const node = await operatedNode();
   const work = temporaryDirectory();
@@ -112,7 +110,6 @@ it('hides a password that was replaced or dropped, when a command prints its own
   expect(filesWithPassword(node.dataDir)).toEqual([]);
 });
 
-// i[verify app.earlier-secrets]
 it('the copy of a file hides a password that was set after the backup, or that somebody brought back', async () => {
   const first = await operatedNode();
   const work = temporaryDirectory();
@@ -150,7 +147,6 @@ it('the copy of a file hides a password that was set after the backup, or that s
   expect(texts).toEqual(['A=2\nkey=[secret]\n', 'A=1\nkey=[secret]\n']);
 });
 
-// i[verify app.left-secrets]
 it.each([
   ['is removed', ['remove', 'shop']],
   ['drops the file', ['apply', 'FILE']],

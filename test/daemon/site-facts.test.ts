@@ -13,7 +13,7 @@ import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { leaderAndSite, soon } from './healing/site.ts';
 import { groveOf, type OperatedNode } from './secret-nodes.ts';
 
-// g[verify report.machine] i[verify fleet.machines]
+// g[verify report.machine]
 it('the inventory has the leader, and a member that is off', async () => {
   const [leader, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   const row = ({ listening }: OperatedNode) => ({
@@ -39,7 +39,7 @@ it.each([[['a', 'b', 'c', 1, 1, 1, 2 ** 52]], [['a', 'b', 7, 1, 1, 1, 1]], ['tex
   },
 );
 
-// g[verify report.repaired] i[verify fleet.repaired]
+// g[verify report.repaired]
 it('the leader shows an edit and a deletion for seven days, and no file that was lost at a boot', async () => {
   const { leader, site, machine, start, read, expectBack } = await leaderAndSite();
   const repairs = async () => {
@@ -83,7 +83,6 @@ it('the leader shows an edit and a deletion for seven days, and no file that was
 
 const gibibyte = 2 ** 30;
 
-// i[verify daemon.disk-low]
 it.each([
   [10, 0.9, true, true],
   [10, 1.2, false, true],

@@ -11,7 +11,6 @@ async function expectWithdrawn(leader: OperatedNode, signal: AbortSignal): Promi
   expect(await leader.json('params')).toEqual([]);
 }
 
-// i[verify ctl.interrupted]
 it('a command that is interrupted before it connects sends no change', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   await expectWithdrawn(leader, AbortSignal.abort());

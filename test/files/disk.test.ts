@@ -27,7 +27,6 @@ describe('a disk', () => {
     },
   );
 
-  // i[verify daemon.network-disk]
   it('is another machine’s when the system says NFS, CIFS or 9P, or a program such as sshfs serves it', () => {
     expect(
       [0x6969, 0xff53_4d42, 0x0102_1997, 0xef53].map((type) => networkKind(type, 0, mounts(''))),
@@ -36,7 +35,6 @@ describe('a disk', () => {
     expect(networkKind(sshfs, 52, mounts('fuseblk'))).toBeNull();
   });
 
-  // i[verify ctl.doctor-memory]
   it('is memory when the system says tmpfs or ramfs, or an overlay writes to one', () => {
     const kinds = [0x0102_1994, 0x8584_58f6, 0xef53].map((type) => memoryKind(type, 0, mounts('')));
     expect(kinds).toEqual(['tmpfs', 'ramfs', null]);

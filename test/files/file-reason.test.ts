@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { fileReason, writeReason } from '../../src/files/index.ts';
 
-// i[verify text.file-errors]
 it.each([
   ['nowhere', 'r', 'there is no such file'],
   ['.', 'w', 'it is a directory'],
@@ -22,7 +21,6 @@ it.each([
   }
 });
 
-// i[verify text.file-errors]
 it('a new file whose directory is missing is reported as a missing directory', () => {
   const directory = mkdtempSync(join(tmpdir(), 'reason-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));

@@ -67,7 +67,6 @@ function refusedWith(kind: string, words: RegExp, more = {}): object {
 }
 
 describe('rendering a file', () => {
-  // i[verify app.render]
   it('writes a file with different content and leaves an equal one alone', async () => {
     const target = join(temporaryDirectory(), 'site.conf');
     const request = (port: string): RenderRequest =>
@@ -81,7 +80,6 @@ describe('rendering a file', () => {
     expect(readFileSync(target, 'utf8')).toBe('listen 81;\n');
   });
 
-  // i[verify app.render]
   it('keeps the mode of an existing file, applies a requested mode, and protects a new file that contains a secret', async () => {
     const directory = temporaryDirectory();
     const at = (name: string): string => join(directory, name);
@@ -98,7 +96,6 @@ describe('rendering a file', () => {
     expect(await render(wanted({ template: 'x', target: at('asked') }))).toEqual(unchanged);
   });
 
-  // i[verify app.render-atomic]
   it('replaces a file atomically and leaves no temporary file', async () => {
     const directory = temporaryDirectory();
     const target = join(directory, 'big');
@@ -127,7 +124,6 @@ describe('rendering a file', () => {
     expect(readdirSync(directory)).toEqual(['big']);
   });
 
-  // i[verify app.render-atomic]
   it('refuses a symbolic link as target, and follows none that appears during the write', async () => {
     const directory = temporaryDirectory();
     const outside = join(directory, 'outside');
@@ -162,7 +158,6 @@ describe('rendering a file', () => {
     expect(readdirSync(directory)).toEqual(['conf']);
   });
 
-  // i[verify app.render]
   it('reads the template from a file each time', async () => {
     const directory = temporaryDirectory();
     const template_file = join(directory, 'conf.mustache');
@@ -210,7 +205,6 @@ describe('signalling a process', () => {
       openActions().signalProcess({ pid_file: '', signal: 'SIGHUP', process_name: null, ...wish }, resolve),
     );
 
-  // i[verify app.signal]
   it('reaches the process the pid file names', async () => {
     const pid_file = join(temporaryDirectory(), 'pid');
     const child = spawn('/bin/sh', [
@@ -233,7 +227,6 @@ describe('signalling a process', () => {
     expect(await signal({ pid_file })).toEqual(refusedWith('no_process', /does not run/));
   });
 
-  // i[verify app.signal]
   it.each(['', '0', '1', '-1', '-5', '12a', '99999999999', 'nginx', String(process.pid)])(
     'reaches nobody when the pid file holds %j',
     async (text) => {
@@ -243,7 +236,6 @@ describe('signalling a process', () => {
     },
   );
 
-  // i[verify app.signal]
   it.runIf(process.platform === 'linux')(
     'reaches nobody when another program has the number now',
     async () => {
@@ -277,7 +269,6 @@ describe('restarting a unit', () => {
     return new Promise((resolve) => actions.restartUnit({ id: 'restart-1', restart: asked }, resolve));
   };
 
-  // i[verify app.restart]
   it('runs systemctl, with the unit where no option can be', async () => {
     expect(await restart('echo "$@"', { action: 'reload-or-restart' })).toMatchObject({
       ok: true,
@@ -285,7 +276,6 @@ describe('restarting a unit', () => {
     });
   });
 
-  // i[verify app.restart]
   it('reports how systemctl failed, with the first line of what it said', async () => {
     expect(await restart('echo "Unit web.service not found." >&2; echo more; exit 5')).toEqual(
       refusedWith(
@@ -309,7 +299,6 @@ describe('restarting a unit', () => {
 });
 
 describe('a missing directory', () => {
-  // i[verify app.render-directory]
   it('is created again for a file that the node wrote before, but not for a new file', async () => {
     const directory = join(temporaryDirectory(), 'run', 'web');
     const target = join(directory, 'site.conf');
@@ -324,7 +313,6 @@ describe('a missing directory', () => {
   });
 });
 
-// i[verify app.compare]
 it('an edit during a comparison does not count as a changed template', async () => {
   const target = join(temporaryDirectory(), 'site.conf');
   const request = wanted({ template: 'rendered\n', target });
@@ -343,7 +331,6 @@ it('an edit during a comparison does not count as a changed template', async () 
   });
 });
 
-// i[verify app.owner]
 describe('a file with an owner and a group', () => {
   const key = (names: Partial<AppRender>) =>
     wanted({ template: '{{token}}', target: join(temporaryDirectory(), 'key'), ...names }, { token: 'x' });
@@ -387,7 +374,6 @@ describe('comparing a unit', () => {
     return new Promise((resolve) => actions.compareUnit({ id: 'unit-1', unit, wasRunning }, resolve));
   };
 
-  // i[verify app.unit]
   it('sees from its link that it runs, and asks systemctl only about one that ran before', async () => {
     const path = directory();
     expect(await compare('web.service', true, path)).toEqual({ ok: true, result: 'stopped' });
@@ -396,7 +382,6 @@ describe('comparing a unit', () => {
     expect(await compare('web.service', true, path)).toEqual({ ok: true, result: 'runs' });
   });
 
-  // i[verify app.unit]
   it('does not report a unit as stopped that has finished its work, is starting, or has no systemd', async () => {
     const path = directory();
     for (const unit of ['backup.service', 'busy.service', 'unheard-of.service'])

@@ -50,7 +50,6 @@ function change(directory: string, fields: object, key: string): Promise<ChangeO
   });
 }
 
-// i[verify app.journal]
 it('the journal of an app with a secret is encrypted', async () => {
   const directory = temporaryDirectory();
   await change(
@@ -61,7 +60,6 @@ it('the journal of an app with a secret is encrypted', async () => {
   expect(readFileSync(join(directory, 'journal', 'web.json'), 'utf8')).toMatch(/^s1\.[\w.-]+$/);
 });
 
-// i[verify app.journal]
 it('the journal is encrypted when a new definition has dropped the secret of the earlier file', async () => {
   const directory = temporaryDirectory();
   const render = [{ target: join(directory, 'a'), template: '{{key}}' }];
@@ -70,7 +68,6 @@ it('the journal is encrypted when a new definition has dropped the secret of the
   expect(readFileSync(join(directory, 'journal', 'web.json'), 'utf8')).toMatch(/^s1\.[\w.-]+$/);
 });
 
-// i[verify app.umask]
 it("commands of an app with a user have the umask 022, and others the node's", async () => {
   const before = process.umask(0o077);
   try {

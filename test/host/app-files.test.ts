@@ -70,7 +70,6 @@ function mount(...words: readonly string[]): void {
 }
 
 describe('what somebody wrote into a file', () => {
-  // i[verify app.overwritten]
   it('is kept, for its owner only, when the file is written anew; what the node wrote is not', async () => {
     const { write, kept } = open();
     const target = join(temporaryDirectory(), 'site.conf');
@@ -85,7 +84,6 @@ describe('what somebody wrote into a file', () => {
     expect(await kept.read('web', '../../../../etc/passwd')).toBeNull();
   });
 
-  // i[verify app.earlier-secrets]
   it.each(['is dropped from the definition', 'is not at hand, as after a crash'])(
     'is kept without a secret that %s',
     async (why) => {
@@ -105,7 +103,6 @@ describe('what somebody wrote into a file', () => {
     },
   );
 
-  // i[verify app.compare]
   it('is distinguished from a template that changed, without reading a file that nobody touched', async () => {
     const { write, compare } = open();
     const target = join(temporaryDirectory(), 'site.conf');
@@ -129,7 +126,6 @@ describe('what somebody wrote into a file', () => {
 });
 
 describe.runIf(mayMount)('a file that cannot be replaced as a whole', () => {
-  // i[verify app.in-place]
   it('is written in place when it is a mount point', async () => {
     const { write, kept } = open();
     const directory = temporaryDirectory();
@@ -144,7 +140,6 @@ describe.runIf(mayMount)('a file that cannot be replaced as a whole', () => {
     expect(readdirSync(directory).toSorted()).toEqual(['outside', 'site.conf']);
   });
 
-  // i[verify app.in-place]
   it('keeps the old file when the disk is too full for the new file', async () => {
     const { write } = open();
     const disk = temporaryDirectory();
@@ -165,7 +160,6 @@ describe.runIf(mayMount)('a file that cannot be replaced as a whole', () => {
 });
 
 describe.runIf(process.platform === 'linux')('what a file has besides its text', () => {
-  // i[verify app.attributes]
   it('stays when the file is replaced: an access list and the attributes of its users', async () => {
     const { write } = open();
     const target = join(temporaryDirectory(), 'site.conf');
@@ -215,7 +209,6 @@ describe('a data directory that takes no copy', () => {
   });
 });
 
-// i[verify app.mode-not-kept]
 it.runIf(mayMount)('a file on FAT with the right content needs no write, whatever its mode', async () => {
   const { actions, request } = open();
   const directory = temporaryDirectory();
@@ -235,7 +228,6 @@ it.runIf(mayMount)('a file on FAT with the right content needs no write, whateve
   ]);
 });
 
-// i[verify app.open-secret]
 it.runIf(mayMount)(
   'FAT takes no new private file, and no first secret that is meant to be private',
   async () => {
@@ -261,7 +253,6 @@ it.runIf(mayMount)(
   },
 );
 
-// i[verify app.mode-not-kept]
 it.runIf(mayMount)(
   'files and directories are written on a FAT of another owner, which refuses chmod',
   async () => {
@@ -279,7 +270,6 @@ it.runIf(mayMount)(
   },
 );
 
-// i[verify app.open-secret]
 describe.runIf(mayMount)('a file with a secret', () => {
   const service = 65_534;
   const rightsOf = (path: string) => [statSync(path).mode & 0o777, statSync(path).uid];

@@ -13,7 +13,6 @@ const locked = own
   .export({ format: 'pem', type: 'pkcs8', cipher: 'aes-128-cbc', passphrase: 'pohutukawa' })
   .toString();
 
-// w[verify page.certificate]
 it.each([
   ['the right ones', certificate, key, null],
   ['one file with both', key + certificate, key + certificate, null],

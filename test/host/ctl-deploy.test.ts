@@ -69,7 +69,6 @@ afterEach(async () => {
   laptop.remove();
 });
 
-// i[verify deploy.message]
 it('names a release by its commit, and marks uncommitted changes of its own files only', async () => {
   const git = (...words: string[]) =>
     execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@example.org', ...words], {
@@ -106,7 +105,6 @@ it('names a release by its commit, and marks uncommitted changes of its own file
   expect(await message('--message', 'mine')).toBe('mine');
 });
 
-// i[verify app.root-migration]
 it("stops at a migrate that would run another owner's code as root, unless that is signed already", async () => {
   write(
     'shop.yaml',
@@ -127,7 +125,6 @@ async function fallBehind(): Promise<void> {
   write('shop.yaml.signed', signed);
 }
 
-// i[verify deploy.stale]
 it('stops a stale clone at the release that it replaces, and only names that without a signed file', async () => {
   await fallBehind();
   expect(await deploy('--dry-run')).not.toHaveProperty('warnings');
@@ -174,7 +171,6 @@ it('warns of a newer release at another place without asking, and later names it
   expect(await deployOn('staging')).not.toHaveProperty('warnings');
 });
 
-// i[verify deploy.overtaken]
 it('stops if a colleague changes the release meanwhile, and takes its signature back', async () => {
   await deploy('--message', 'first');
   write('conf', 'two');
@@ -196,7 +192,6 @@ it('stops if a colleague changes the release meanwhile, and takes its signature 
   expect(readFileSync(at('shop.yaml.signed'), 'utf8')).toBe(signed);
 });
 
-// i[verify deploy.stale]
 it("a params job stops at a colleague's release that its checkout lacks, and goes on after a revert", async () => {
   const set = { 'app-shop': { kind: 'app', file: 'shop.yaml' } };
   write('settings.json', JSON.stringify({ groups: { sites: { members: ['site'], set } } }));
@@ -211,7 +206,6 @@ it("a params job stops at a colleague's release that its checkout lacks, and goe
   expect((await ask('apply', at('settings.json'))).changes).toHaveLength(1);
 });
 
-// i[verify deploy.stale]
 it("without git's answer, a job goes back behind its own release, and stops at a person's", async () => {
   const job = await paramsJob({ groups: { sites: { members: ['site'], set: appIn('shop.yaml') } } });
   await deploy();
@@ -227,7 +221,6 @@ it("without git's answer, a job goes back behind its own release, and stops at a
   expect((await job()).stderr).toMatch(/which this checkout lacks.*--accept stale-checkout/s);
 });
 
-// i[verify deploy.stale]
 it("a job reverts a person's release that was deployed before its commit", async () => {
   const job = await paramsJob({ groups: { sites: { members: ['site'], set: appIn('shop.yaml') } } });
   await deploy();
@@ -239,7 +232,6 @@ it("a job reverts a person's release that was deployed before its commit", async
   expect(await job()).toMatchObject({ exitCode: 0 });
 });
 
-// i[verify deploy.stale]
 it("a job pins a site to the release before a person's, which another file of the app has", async () => {
   const job = await paramsJob({
     set: appIn('pinned.signed'),
@@ -253,7 +245,6 @@ it("a job pins a site to the release before a person's, which another file of th
   expect(await job()).toMatchObject({ exitCode: 0 });
 });
 
-// i[verify sources.doubts]
 it('stops at a new directory of ./ that git does not track, also at the first deploy and without a list', async () => {
   const project = (exclude = '') =>
     write(
@@ -290,7 +281,6 @@ it('compares with the release that a member inherits, without fetching the whole
   expect(payload).not.toHaveBeenCalled();
 });
 
-// i[verify settings.kept-values]
 it('names a member that keeps its own release once in the warnings of JSON', async () => {
   await deployOn('site');
   await deploy();
@@ -305,7 +295,6 @@ it('names a member that keeps its own release once in the warnings of JSON', asy
     expect(answer).toMatchObject({ warnings: kept, notes: expect.arrayContaining(kept) });
 });
 
-// i[verify ctl.apply-apps]
 it('warns when a params file takes back a release or ends an app, but not when the app only moves', async () => {
   const set = { 'app-shop': { kind: 'app', file: 'shop.yaml' } };
   const warningsOf = async (file: object, ...flags: string[]) => {
@@ -330,7 +319,6 @@ it('warns when a params file takes back a release or ends an app, but not when t
   expect(await warningsOf({ groups: { sites: { members: ['site'] } } })).toHaveLength(1);
 });
 
-// i[verify sources.doubts]
 it('warns that a release moves the published target, also if that release is signed already', async () => {
   const keeping = definition.replace('exclude', 'keep');
   write('shop.yaml', keeping);
@@ -341,7 +329,6 @@ it('warns that a release moves the published target, also if that release is sig
   expect(signing.warnings).toEqual([expect.stringContaining('would stay in /srv/shop/')]);
 });
 
-// i[verify deploy.stale]
 it.each([
   ['holds the commit', 'git merge job', false],
   ['holds an equal patch', 'git cherry-pick job', false],
@@ -376,7 +363,6 @@ it.each([
   expect(await warns()).toBe(false);
 });
 
-// i[verify deploy.stale]
 it('counts every commit of a release, and tells empty commits apart', async () => {
   shell(`git init -b main; git add .; git commit -m one; git switch -c job; echo two >conf; git commit -am two
     git commit --allow-empty -m rebuild; echo two >shop/logo; git commit -am logo`);
@@ -393,7 +379,6 @@ it('counts every commit of a release, and tells empty commits apart', async () =
   }
 });
 
-// i[verify deploy.stale]
 it('has a release after a rebase that settled a conflict in the signed files, but lacks one from a later empty commit', async () => {
   const warns = async () => /pull first/.test((await deploy('--dry-run')).warnings);
   const sign = () => ask('apps', 'sign', at('shop.yaml'), '--key', at('../key'));
@@ -416,7 +401,6 @@ it('has a release after a rebase that settled a conflict in the signed files, bu
   expect(await warns()).toBe(true);
 });
 
-// i[verify deploy.stale]
 it("has the release in HEAD's signed file, although its commit is unknown and a deploy has overwritten that file", async () => {
   await deploy('--message', 'abc1234 Rebased later');
   shell('git init; git add .; git commit -m signed; echo two >conf');
@@ -478,7 +462,6 @@ it('a deploy to a group without members ends with 0', async () => {
   expect(await ctl(['--data-dir', node.directory, ...words])).toMatchObject({ exitCode: 0 });
 });
 
-// i[verify sources.doubts]
 it.each([
   ['lib/', 'git submodule deinit -f shop/lib'],
   ['lib/inner/', 'git -C shop/lib submodule deinit -f inner'],
@@ -517,7 +500,6 @@ const withSubmodule = `git init ../lib; (cd ../lib; for n in 1 2; do echo $n >co
 const doubted = async () => (await deploy('--dry-run', '--accept', 'doubtful-source')).signing.warnings;
 const followAdvice = (text: string) => shell(/run `(.*?)`/.exec(text)?.[1] ?? expect.fail(text));
 
-// i[verify sources.doubts]
 it.each([
   ['submodule lib/, which has nothing but .git', 'rm shop/lib/code', 'lib/'],
   ['lacks docs/page in this sparse', 'git sparse-checkout set --skip-checks shop/lib', 'docs/'],
@@ -549,7 +531,6 @@ it('says nothing of a sparse checkout that has every signed file, or whose commi
   expect(await doubted()).toBeUndefined();
 });
 
-// i[verify sources.doubts]
 it('warns of a submodule at another commit than HEAD names, and deploys', async () => {
   shell(`${withSubmodule}; git -C shop/lib checkout HEAD~1; git add shop/lib`);
   const moved = (name: string) => [expect.stringContaining(`submodule ${name}, which is at another commit`)];
@@ -571,7 +552,6 @@ it('warns of a submodule at another commit than HEAD names, and deploys', async 
   expect(await doubted()).toBeUndefined();
 });
 
-// i[verify settings.named-refusals]
 it('refuses to apply a definition, but applies params that are named like its fields', async () => {
   for (const text of [definition, '{"app": "motd", "on_change": ["/bin/true"]}']) {
     write('my app.yaml', text);
@@ -590,7 +570,6 @@ it('refuses to apply a definition, but applies params that are named like its fi
   }
 });
 
-// i[verify deploy.counted]
 it('shortens the hashes of a deploy, also in a pipe', async () => {
   write('shop.yaml', `${definition}restart: {unit: shop}\n`);
   await deploy();
@@ -604,7 +583,6 @@ it('shortens the hashes of a deploy, also in a pipe', async () => {
   );
 });
 
-// i[verify ctl.followers]
 it('unset of an app says that its service stays, also for a group', async () => {
   await deploy();
   await ask('set', 'motd', 'hello', '--on', 'sites');

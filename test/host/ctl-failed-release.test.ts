@@ -6,7 +6,6 @@ import { trustingVerifier } from '../daemon/going-back/release-grove.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { startNode } from '../operator/fixture.ts';
 
-// i[verify check.failed-release]
 it('warns of each change that makes a member run its failed release again, and of no other', async () => {
   const node = await startNode();
   onTestFinished(() => node.stop());

@@ -41,7 +41,6 @@ beforeEach(async () => {
 });
 afterEach(() => node.stop());
 
-// i[verify fleet.apps] i[verify fleet.running]
 it('apps fleet counts by state and running value, worst first, and a member that is off is not healthy', async () => {
   expect(await json('apps fleet')).toMatchObject({
     apps: [
@@ -67,7 +66,6 @@ it('apps fleet counts by state and running value, worst first, and a member that
   expect((await run('apps fleet')).stdout).toContain('1 undone, 1 not heard');
 });
 
-// i[verify fleet.member] i[verify fleet.output]
 it('the output of a failed command is shown as harmless text, and never to a key that only reads', async () => {
   expect(await json('members westport')).toMatchObject({
     actions: [{ command: 'undo' }, { command: 'retry' }, { command: 'apps fleet' }],
@@ -98,7 +96,6 @@ it('the output of a failed command is shown as harmless text, and never to a key
   expect(await reader.request('/grove/retry', {})).toMatchObject({ reason: { code: 'unauthorized' } });
 });
 
-// i[verify fleet.apps]
 it('a cut list is named, and keeps the app that is in trouble', async () => {
   for (let count = 0; count < listedAppsMax; count += 1)
     await install(westport, `${'a'.repeat(59)}-${count}`, 'password');
@@ -109,7 +106,6 @@ it('a cut list is named, and keeps the app that is in trouble', async () => {
   expect((await run('apps fleet zebra')).stdout).toContain('it is unknown whether a member has zebra');
 });
 
-// i[verify fleet.apps]
 it('a signed app is listed with its digest and signer, also on a member that cannot run it', async () => {
   const value = makeSigningKey(node.directory, 'signer').sign('app: shop\nuser: root\n');
   const set = [{ name: 'app-shop', kind: 'app', value, on: nelson.fingerprint }] as const;
@@ -134,7 +130,6 @@ async function installShop(
   for (const member of members) await install(member, 'shop', '', all);
 }
 
-// i[verify fleet.differing]
 it('the values that differ between sites come first, and a long value is shown by its size', async () => {
   await installShop([nelson, westport], {
     banner: 'two\nlines',

@@ -71,7 +71,6 @@ async function upload(
   return bytes;
 }
 
-// i[verify sources.packed]
 describe('an upload', () => {
   it('is compressed, and the next upload is a delta, also of a renamed source', async () => {
     expect(await upload({ script })).toBeLessThan(110_000);
@@ -110,7 +109,6 @@ describe('an upload', () => {
   });
 });
 
-// i[verify sources.cache]
 describe('the cache', () => {
   it.each<[string, () => unknown]>([
     ['it is missing', () => rmSync(at('cache'), { recursive: true })],
@@ -174,7 +172,6 @@ describe('the cache', () => {
   });
 });
 
-// i[verify sources.once]
 it('the leader reads each block that it had once, flushes fetched ones, and finds a damaged one', async () => {
   const files = Object.fromEntries(Array.from({ length: 600 }, (_, index) => [index, noise(`${index}`, 9)]));
   const fetched = Object.values(files).map((bytes) => ({ ...refOf(bytes), bytes }));
@@ -187,7 +184,6 @@ it('the leader reads each block that it had once, flushes fetched ones, and find
   expect(blocksRead.sort()).toEqual(fetched.map(({ sha256 }) => sha256).sort());
 });
 
-// i[verify sources.once]
 it('a deploy reads its source once', async () => {
   await upload({ script });
   const words = ['apps', 'deploy', at('kiosk.json'), '--key', key, '--on-all', '--dry-run'];
@@ -196,7 +192,6 @@ it('a deploy reads its source once', async () => {
   expect(await ctl(['--data-dir', node.directory, ...words], { onStdout })).toMatchObject({ exitCode: 0 });
 });
 
-// i[verify sources.listed]
 it.each(['\r\n', '\t', 'a\n'])(
   'a list of files with 64 MiB of %j is passed over and replaced',
   async (junk) => {

@@ -167,7 +167,6 @@ it.runIf(existsSync('/usr/bin/apt-get'))(
 describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
   const failing = { 'DEBIAN/postinst': '#!/bin/sh\nexit 1\n' };
 
-  // i[verify app.packages-undone]
   it('go back to their earlier version or say why not, and keep an edited configuration file', async () => {
     const { offer, prepare, accept, listing, write, states, at, run } = machine();
     for (const version of [1, 2])
@@ -188,7 +187,6 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
     });
   });
 
-  // i[verify app.packages-removal]
   it('do not remove a package that somebody installs during their download', async () => {
     const { offer, prepare, listing, write, states, at } = machine();
     offer('till', 1);
@@ -201,7 +199,6 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
     expect(states()).toEqual(['ii till 1']);
   });
 
-  // i[verify app.packages-bad]
   it('report the first error, and an undo restores the package that a broken package replaced', async () => {
     const { offer, prepare, undo, listing, states, run, at } = machine();
     offer('till', 1);
@@ -233,7 +230,6 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
     expect(await prepare(listing('misspelt'))).not.toHaveProperty('isPackageBroken');
   });
 
-  // i[verify app.packages-repaired]
   it('are marked as manual, and a failed repair installs only the missing one', async () => {
     const { offer, prepare, change, listing, states, run } = machine();
     for (const version of [1, 2]) offer('till', version);
@@ -248,7 +244,6 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
     expect(states()).toEqual(['ii till 2', 'ii tool 1']);
   });
 
-  // i[verify app.dpkg-broken]
   it('count as unfinished after dpkg was killed, until an app has installed them', async () => {
     const { offer, prepare, listing, run, at } = machine();
     offer('till', 1, { 'DEBIAN/postinst': `#!/bin/sh\nif mkdir ${at('killed')}; then kill -9 $PPID; fi\n` });
@@ -261,7 +256,6 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
     expect(watch.broken).toEqual([]);
   });
 
-  // i[verify app.repositories]
   it('leave no source that the machine has with another key', async () => {
     const { define, prepare, write, at } = machine();
     const url = `file:${at('vendor')}`;
@@ -272,7 +266,6 @@ describe.runIf(existsSync('/usr/bin/apt-get'))('packages from a mirror', () => {
   });
 });
 
-// i[verify app.repositories]
 describe.runIf(existsSync('/usr/bin/apt-get'))('an entry of repositories', () => {
   const gaveWay = { remarks: [expect.stringContaining('gives way')] };
   const otherKey = 'mQABBQ==';

@@ -17,7 +17,7 @@ const trusted = parseAppSigners(ours.publicKey).keys;
 const text = 'app: shop\nuser: root\n';
 const signed = ours.sign(text);
 
-// i[verify signing.signature]
+// g[verify signed.signature]
 describe('a signed definition', () => {
   it('has the digest of its text alone, and the fingerprint that ssh-keygen prints', async () => {
     for (const { file, publicKey } of [ours, other]) {

@@ -26,7 +26,6 @@ function json(program: string, ...words: readonly string[]) {
   return JSON.parse(execFileSync(program, words, { encoding: 'utf8', maxBuffer: 1 << 26 }));
 }
 
-// i[verify app.template-dotenv]
 describe('a value in a .env file', () => {
   const taken = values.filter((value) => written('dotenv', value) !== null);
   const printEnvironment = 'JSON.stringify(process.env)';
@@ -80,7 +79,6 @@ describe('a value in a .env file', () => {
   );
 });
 
-// i[verify app.template-url-xml]
 describe('a value', () => {
   it('is the password, or one value of the query, of a URL', () => {
     for (const value of values) {

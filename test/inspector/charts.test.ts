@@ -39,7 +39,6 @@ it('every invoked actor has an id, without which XState and the page call it 0',
 });
 
 describe('the chart of each machine', () => {
-  // w[verify view.charts]
   it('has every state and every transition of the definition, with its guard', () => {
     expect(drawn.length).toBeGreaterThanOrEqual(7);
     for (const { machine, chart } of drawn) {
@@ -67,7 +66,6 @@ describe('the chart of each machine', () => {
     }
   });
 
-  // w[verify view.charts]
   it('tells of each transition in the full drawing, on its arrow or in its state', () => {
     for (const { chart } of drawn) {
       const reported = [...chart.full.states, ...chart.full.edges].flatMap(({ lines }) =>
@@ -99,7 +97,6 @@ describe('the chart of each machine', () => {
     }
   });
 
-  // w[verify view.readable]
   it('has room in each state for its name', () => {
     const tooNarrow = drawn
       .flatMap(({ chart }) => chart.outline.states)
@@ -107,7 +104,6 @@ describe('the chart of each machine', () => {
     expect(tooNarrow.map(({ path }) => path)).toEqual([]);
   });
 
-  // w[verify view.readable]
   it.each(['supervisor', 'dialLoop', 'app', 'applier', 'fetch'])(
     'of the %s fits a laptop’s screen, and no words of an arrow are covered',
     (name) => {
@@ -124,7 +120,6 @@ describe('the chart of each machine', () => {
     },
   );
 
-  // w[verify view.main-way]
   it('of the app has its main way on top, and one arrow for resuming any phase', () => {
     const outline = drawn.find(({ chart }) => chart.name === 'app')?.chart.outline as Drawing;
     const { states, edges, marks } = outline;

@@ -17,7 +17,6 @@ function count(sites: number, valuesOf: (site: number) => FollowedValues) {
   return [...new Set(texts)].map((text) => `${texts.filter((one) => one === text).length} × ${text}`);
 }
 
-// i[verify fleet.counted]
 it.each([2, 3, 50])('%i sites with one release and a value of their own are counted together', (sites) => {
   expect(count(sites, (site) => [shared('release', 1), own('till', site)])).toEqual([`${sites} × release=1`]);
 });

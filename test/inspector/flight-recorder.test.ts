@@ -98,7 +98,6 @@ describe('the flight recorder', () => {
     expect(events[2]?.from).toBe(events[1]?.to);
   });
 
-  // w[verify view.sequence]
   it('notes a state after the event that led to it, and before all that its actions cause', () => {
     const { actor, records } = record();
     actor.send({ type: 'go' });
@@ -138,7 +137,6 @@ describe('the flight recorder', () => {
     expect(last()).toEqual({ type: 'count', seq: 7, hidden: ['secret'] });
   });
 
-  // w[verify feed.harmless]
   it('that fails stops watching and says so once, and the actors go on', () => {
     const { actor, failures } = record(() => {
       throw new Error('a mistake');
@@ -156,7 +154,6 @@ describe('the flight recorder', () => {
   });
 });
 
-// w[verify view.last-publish]
 it('the recorder keeps the last publish after newer records have filled its ring', () => {
   const { actor, recorder } = record();
   actor.send({ type: 'publish' });
@@ -171,7 +168,6 @@ describe('the past that a page gets', () => {
   const story = ({ records }: Past) =>
     records.flatMap((one) => (one.kind === 'event' ? one.event.type : one.kind === 'gap' ? 'gap' : []));
 
-  // w[verify view.past]
   it('lists each record before and after the last publish once, and a gap only for missing records', () => {
     vi.useFakeTimers({ toFake: ['Date'] });
     onTestFinished(() => void vi.useRealTimers());
@@ -191,7 +187,6 @@ describe('the past that a page gets', () => {
     expect(later.join(' ')).toBe('gap publish payload.verified payload.rejected gap go ask answered');
   });
 
-  // w[verify view.past]
   it('has the newest failures of each kind, after routine and other failures have filled the ring', () => {
     const { actor, recorder } = record();
     actor.send({ type: 'crash' });
@@ -249,7 +244,6 @@ describe('the past that a page gets', () => {
     expect(JSON.stringify(recorder.past().records).length).toBeLessThan(pastBytesMax + 2 * recordBytesMax);
   });
 
-  // w[verify view.past] w[verify feed.errors]
   it('names an actor that has failed, with its error’s class, and has the reason of a refusal', () => {
     const { actor, recorder } = record();
     actor.send({ type: 'crash' });

@@ -8,7 +8,6 @@ const peers = Array.from({ length: 2_000 }, (_, index) => ({
   fingerprint: `peer-${index}`,
 }));
 
-// w[verify view.gossip]
 it('counts all of 2,000 links in a few rows, and names the peer that brought the version', () => {
   const links = peers.map((peer, index) => ({
     ...peer,

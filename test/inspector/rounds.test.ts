@@ -59,7 +59,6 @@ function createNode(costMs: number) {
   return { state, open, timers };
 }
 
-// w[verify feed.paced]
 it('reads a query once for all pages, seldom while nothing happens, and soon after a change', async () => {
   const { state, open, timers } = createNode(30);
   const pages = [open(), open()];

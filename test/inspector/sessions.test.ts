@@ -15,7 +15,6 @@ function at(start: number) {
 const pairOf = (cookie: string) => cookie.split(';')[0] ?? '';
 
 describe('a session', () => {
-  // w[verify access.session]
   it('lasts a day, and another one from its last renewal', () => {
     const { sessions, later } = at(1_700_000_000_000);
     const cookie = pairOf(sessions.begin());
@@ -29,7 +28,6 @@ describe('a session', () => {
     expect(sessions.find(renewed)).toBeNull();
   });
 
-  // w[verify access.session]
   it('keeps streams open when the session is renewed, and closes them when it expires', () => {
     const { sessions, later } = at(1_700_000_000_000);
     const opened = sessions.find(pairOf(sessions.begin()));

@@ -26,7 +26,6 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-// w[verify page.trace]
 it('serves the trace, and says that no node runs', async () => {
   const about = await ask(page, '/api/about', { headers: session });
   expect(JSON.parse(about.text)).toMatchObject({
@@ -38,7 +37,6 @@ it('serves the trace, and says that no node runs', async () => {
   expect((await ask(page, '/api/trace')).status).toBe(401);
 });
 
-// w[verify page.trace]
 it('has nothing to ask, to follow or to monitor', async () => {
   const headers = { ...session, 'content-type': 'application/json' };
   const body = JSON.stringify({ method: '/server/ping' });

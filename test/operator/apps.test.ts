@@ -26,7 +26,6 @@ const definition = appDefinitionSchema.parse(described);
 const scheduled = (generation: number) => ({ schedule: 'accepted', generation });
 
 describe('a method of apps', () => {
-  // i[verify apps.methods]
   it('answers with its documented fields only, or with the refusal of the node', async () => {
     expect(await client.request('/grove/mappings')).toMatchObject({ reason: { code: 'not_found' } });
     await node.own.found();
@@ -71,7 +70,6 @@ describe('a method of apps', () => {
 });
 
 describe('an app that is described by a text', () => {
-  // i[verify app.definition-text]
   it('creates an app from its file, and reports every mistake with line and field', async () => {
     const text =
       'app: web\nparams:\n  - name: greeting\n    default_value: hello\n  - {name: api-key, kind: password}\non_change: [/usr/local/bin/changed, --now]\n';
@@ -103,7 +101,6 @@ describe('an app that is described by a text', () => {
 });
 
 describe('what is shown of an app', () => {
-  // i[verify apps.round-trip]
   it('recreates the same app from the definition that it returned', async () => {
     await client.request('/apps/create', described);
     for (let round = 0; round <= 20; round += 1) {

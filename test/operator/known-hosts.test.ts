@@ -12,12 +12,11 @@ const first = 'ab'.repeat(32);
 const second = 'cd'.repeat(32);
 
 describe('known_hosts', () => {
-  // i[verify text.file-bounds]
   it('without an end is refused with the limit', () => {
     expect(() => openKnownHosts('/dev/zero').find('192.0.2.7:7891')).toThrow('longer than 1048576 bytes');
   });
 
-  // i[verify hosts.file] i[verify text.others-lines]
+  // i[verify hosts.file]
   it('that Notepad saved is read, and keeps every other line byte for byte', () => {
     const path = join(directory, 'known_hosts');
     const save = (...lines: readonly string[]) => Buffer.from(`\ufeff${lines.join('\r\n')}\r\n`, 'utf16le');

@@ -23,7 +23,6 @@ function sorted(value: Json): string {
 }
 
 describe('a patch', () => {
-  // w[verify feed.queries]
   it('turns any JSON answer into any other answer', () => {
     fc.assert(
       fc.property(json, json, (before, after) => {

@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { withControls } from '../../src/inspector/web/parts/control-words.ts';
 import { sentence, splitCommands } from '../../src/inspector/web/parts/sentence.tsx';
 
-// w[verify view.names]
 describe('a message of the node', () => {
   it.each([
     ['It is off.', 'It is off.'],

@@ -38,7 +38,6 @@ function taken(event: string, before: StateValue, after: StateValue) {
   );
 }
 
-// w[verify view.trace-steps]
 describe('the transitions of a step', () => {
   it.each<[string, string, StateValue, StateValue, readonly string[]]>([
     ['are the one that leads there', 'knock', 'closed', 'bolted', ['closed: knock 2']],

@@ -63,7 +63,6 @@ function grown(): Timeline {
 }
 
 describe('a timeline', () => {
-  // w[verify view.live]
   it('knows the state of an actor at every stored moment', () => {
     const timeline = grown();
     expect([0, 1, 3, 5].map((n) => timeline.statesAt(n).get('p')?.value)).toEqual([
@@ -128,7 +127,6 @@ describe('a timeline', () => {
 });
 
 describe('the rows of the sequence', () => {
-  // w[verify view.sequence]
   it('let a wire stand for the other node, and a helper for the machine it works for', () => {
     const model = new SequenceRows(grown(), unfolded);
     model.update();
@@ -143,7 +141,6 @@ describe('the rows of the sequence', () => {
     ]);
   });
 
-  // w[verify view.sequence]
   it('pass a filter by type, actor, peer and kind, and take each entry once', () => {
     const timeline = grown();
     const through = (changed: Partial<typeof openFilter>) => {
@@ -160,7 +157,6 @@ describe('the rows of the sequence', () => {
     expect(through({ peer: 'cd'.repeat(32) })).toEqual([]);
   });
 
-  // w[verify view.folded]
   it.each([
     ['version', 'tree', 'wire', 'version'],
     ['store.failed', 'applier', 'applier', 'failure'],
@@ -182,7 +178,6 @@ describe('the rows of the sequence', () => {
     expect(subjectOf({ label, actors: [from, to], isOwn: from === to, isTrouble: false })).toBe(subject);
   });
 
-  // w[verify view.folded]
   it('show the greeting of each new link, and fold its repeats', () => {
     const timeline = new Timeline('live', true);
     timeline.setActors([supervisor, peer, wire]);
@@ -203,7 +198,6 @@ describe('the rows of the sequence', () => {
     ]);
   });
 
-  // w[verify view.folded]
   it('give a version to fifty peers one row, and the peers one column', () => {
     const timeline = new Timeline('live', true);
     const wires = Array.from({ length: 50 }, (_, index) => {
@@ -220,7 +214,6 @@ describe('the rows of the sequence', () => {
     expect(heads.map(({ label }) => label)).toEqual(['supervisor', '50 nodes']);
   });
 
-  // w[verify view.sequence]
   it('become a Mermaid diagram and JSON lines', () => {
     const model = new SequenceRows(grown(), unfolded);
     model.update();
@@ -258,7 +251,6 @@ describe('a page that opens late', () => {
     return { labels: model.rows.map(({ label }) => label), failures: model.counts.get('failure') ?? 0 };
   };
 
-  // w[verify view.causes]
   it('names the app, the cause and the actor of each failure, also of actors that have ended', () => {
     const transitions = [
       { from: '', event: 'step.proposed', index: 0, to: [] },
@@ -292,7 +284,6 @@ describe('a page that opens late', () => {
   };
   const applier: ActorRecord = { ...dialLoop, id: 'r', name: 'applier', machine: 'applier' };
 
-  // w[verify view.causes]
   it.each([
     [
       'a refused version',
@@ -334,7 +325,6 @@ describe('a page that opens late', () => {
     expect(rowsOf(timeline).failures).toBe(2);
   });
 
-  // w[verify view.past]
   it('lists nothing twice when it comes back, and marks each gap, which is no failure', () => {
     const timeline = new Timeline('live', true);
     const open = (...times: readonly (number | 'gap')[]) => {
@@ -356,7 +346,6 @@ describe('a trace', () => {
     return { name, transitions: [], begins: {} };
   });
 
-  // w[verify view.trace]
   it('becomes lines between nodes, and states of actors', () => {
     const text = [
       '{"format":"grove-trace/1","nodes":2}',
@@ -386,7 +375,6 @@ describe('a trace', () => {
     ]);
   });
 
-  // w[verify view.folded]
   it.each([
     { event: 'state', actor: 'peer.o2(n1)', detail: 'xstate.init', after: 'greeting' },
     { event: 'peer-disconnected', detail: 'fp=n1 reason=idle' },
@@ -401,7 +389,6 @@ describe('a trace', () => {
     expect(model.rows.filter(({ label }) => label === 'hello').map(({ at }) => at)).toEqual([0, 3]);
   });
 
-  // w[verify view.folded]
   it('shows what the plan of the simulation does', () => {
     const { timeline } = readTrace(
       '{"at":1,"node":"world","event":"break-links","detail":""}',
@@ -413,7 +400,6 @@ describe('a trace', () => {
     expect(model.rows.map(({ label }) => label)).toEqual(['break-links']);
   });
 
-  // w[verify view.causes]
   it('counts a refusal once, and marks crashes and partitions', () => {
     const lines = [
       { node: 'n0', event: 'payload-rejected', detail: 'peer_fp=n1 reason=signature_invalid' },
@@ -437,7 +423,6 @@ describe('a trace', () => {
     expect(model.counts.get('failure')).toBe(3);
   });
 
-  // w[verify view.trace]
   it('reads a trace file with unknown lines in it', () => {
     const text = [
       '{"at":5,"node":3,"actor":"supervisor/peer.q1","event":"hello","before":"greeting","after":{"linked":"steady"}}',
@@ -463,7 +448,6 @@ describe('a trace', () => {
 });
 
 describe('convergence', () => {
-  // w[verify view.convergence]
   it('counts each node once for each version, in any order, and keeps a bounded number of versions', () => {
     const once = withMarks(
       [],

@@ -12,7 +12,6 @@ beforeEach(() => {
 });
 afterEach(() => place.clear());
 
-// i[verify fleet.defaults]
 it('the fleet marks the default of a signed app', async () => {
   const key = makeSigningKey(place.path);
   writeFileSync(place.directory('signers'), `me ${key.publicKey}\n`);

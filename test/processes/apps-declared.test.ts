@@ -46,7 +46,7 @@ interface Mapping {
   readonly last_error: string | null;
 }
 
-// g[verify apps.compared] g[verify apps.diff] i[verify ctl.app-apply] g[verify apps.preview]
+// g[verify apps.compared] g[verify apps.diff] g[verify apps.preview]
 it('one file and one command: the app is there, follows, and its file stays as it says', async () => {
   const [{ daemon, watch }] = (await startGrove(place, 'a')) as [Member];
   const [definition, template, target] = ['app.yaml', 'site.tpl', 'site.conf'].map((name) =>
@@ -101,7 +101,7 @@ it('one file and one command: the app is there, follows, and its file stays as i
   await settled(later, 'web');
 });
 
-// g[verify apps.compared] g[verify apps.one-owner] g[verify apps.left-file] i[verify app.render]
+// g[verify apps.compared] g[verify apps.one-owner] g[verify apps.left-file]
 it('a file that cannot be written is a problem from the start, and one with a secret is private before it has any', async () => {
   const [{ daemon }] = (await startGrove(place, 'a')) as [Member];
   const [definition, target, link] = ['app.yaml', 'site.conf', 'link'].map((name) =>
@@ -136,7 +136,6 @@ it('a file that cannot be written is a problem from the start, and one with a se
   expect(statSync(target).mode & 0o777).toBe(0o600);
 });
 
-// i[verify app.in-place]
 it.runIf(canMount)(
   'a file that was handed into a container as a mount is written, and its mapping in sync',
   async () => {
@@ -161,7 +160,7 @@ it.runIf(canMount)(
   },
 );
 
-// i[verify app.render] g[verify actuation.problems] g[verify actuation.full-disk]
+// g[verify actuation.problems] g[verify actuation.full-disk]
 it.runIf(canMount)(
   'a file that does not fit the disk stays whole, is a problem with its cause, and is written when there is room',
   async () => {
@@ -223,7 +222,7 @@ it.runIf(canMount)(
   },
 );
 
-// g[verify actuation.own-restart] i[verify app.own-node]
+// g[verify actuation.own-restart]
 it('an app that restarts its own node does so once, and a command reaches the node that runs it', async () => {
   const [programs, restarts] = [place.directory('programs'), join(place.path, 'restarts')];
   mkdirSync(programs);
@@ -294,7 +293,7 @@ it('a restart of the node by an app counts as done when the command ends before 
   expect(await show(watch, 'agent')).toMatchObject({ state: 'idle', operations: [{ state: 'succeeded' }] });
 });
 
-// g[verify actuation.own-restart] i[verify app.own-restart]
+// g[verify actuation.own-restart]
 it.each(['systemctl restart seedlingd', 'a script of its own'])(
   '%s, run by an app, restarts the node once',
   async (named) => {
@@ -318,7 +317,7 @@ it.each(['systemctl restart seedlingd', 'a script of its own'])(
   },
 );
 
-// g[verify apps.unit] i[verify app.unit]
+// g[verify apps.unit]
 it.runIf(spawnSync('unshare', ['--mount', 'true']).status === 0)(
   'a unit that is stopped when the node starts is started, and shown before that',
   async () => {
@@ -394,7 +393,6 @@ it('leaving the grove and joining again keeps what an app follows; a failed comm
   }, 'the newest value');
 });
 
-// i[verify daemon.apps-directory]
 it('a directory of definitions is applied at the start, and a half-written one leaves its app as it is', async () => {
   const apps = place.directory('apps');
   mkdirSync(apps);
@@ -420,7 +418,6 @@ it('a directory of definitions is applied at the start, and a half-written one l
   expect(problem?.message).toMatch(/line 3:16: file /);
 });
 
-// i[verify daemon.first-process]
 it.runIf(spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).status === 0)(
   'a node that is process 1 collects what its commands leave behind, and tells it when it stops',
   async () => {

@@ -14,7 +14,7 @@ beforeAll(async () => {
 afterAll(() => place.clear());
 
 describe('a hostile value', () => {
-  // i[verify app.no-shell] g[verify mapping.incompatible]
+  // g[verify mapping.incompatible]
   it('is passed as data or refused, and never interpreted', async () => {
     const { watch } = node;
     const trap = join(place.path, 'trapped');
@@ -83,7 +83,7 @@ describe('a command that does not behave', () => {
   });
   const shell = (script: string, timeout_ms = 400) => ({ command: ['/bin/sh', '-c', script], timeout_ms });
 
-  // g[verify actuation.isolated] g[verify actuation.problems] i[verify app.time-limit] i[verify app.output]
+  // g[verify actuation.isolated] g[verify actuation.problems]
   it.each([
     ['hangs', shell('trap "" TERM; sleep 60'), /took longer than 0.4 s/],
     ['prints without end', shell('yes'), /took longer than 0.4 s/],

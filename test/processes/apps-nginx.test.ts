@@ -33,7 +33,7 @@ afterEach(async () => {
   await place.clear();
 });
 
-// g[verify actuation.one-path] i[verify app.render] i[verify app.signal] i[verify app.steps]
+// g[verify actuation.one-path]
 it('nginx, as documented, answers as the leader says, and keeps to that while a value breaks its file', async () => {
   if (!existsSync(nginxProgram)) throw new Error('no nginx: `apt-get install nginx-light`, or run .ci/run');
   const [leader, member] = (await startGrove(place, 'a', 'b')) as [Member, Member];
@@ -75,7 +75,6 @@ it('nginx, as documented, answers as the leader says, and keeps to that while a 
   expect([nginx.process.pid, nginx.process.exitCode]).toEqual([pid, null]);
 });
 
-// i[verify app.signal] i[verify app.render]
 it.runIf(process.getuid?.() === 0)(
   'nginx is configured without `user` by a node that is no root and was given the rights by hand',
   async () => {
@@ -103,7 +102,6 @@ it.runIf(process.getuid?.() === 0)(
   },
 );
 
-// i[verify settings.secrets]
 it('a certificate and its key are renewed as one version, and reverted, without a failed request', async () => {
   const [leader, member] = (await startGrove(place, 'a', 'b')) as [Member, Member];
   const nginx = await startNginx();

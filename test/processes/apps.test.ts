@@ -141,7 +141,7 @@ describe('a mapped param on three nodes', () => {
 describe('secret params', () => {
   const secret = 'correct-horse-battery-staple';
 
-  // g[verify apps.secret-hidden] i[verify app.secrets-at-rest]
+  // g[verify apps.secret-hidden]
   it('are in no file, log, event or answer of the node, and reach the command', async () => {
     const [{ daemon, watch }] = (await startGrove(place, 'a')) as [Member];
     const notes = new Notes(place, 'web');

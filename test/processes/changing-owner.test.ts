@@ -74,7 +74,6 @@ function site() {
 const adviceIn = ({ failure }: ChangeOutcome) =>
   parse(/write `([^`]+)`/.exec(failure?.message ?? '')?.[1] ?? '');
 
-// i[verify helper.noted-owners]
 describe.runIf(isRoot).each([
   ['adds', undefined, 'nobody'],
   ['changes', 'daemon', 'nobody'],
@@ -113,7 +112,6 @@ describe.runIf(isRoot).each([
   });
 });
 
-// i[verify helper.noted-owners]
 describe.runIf(isRoot)('a directory of an earlier owner', () => {
   it.each([
     ['nobody', 'the target'],
@@ -197,7 +195,6 @@ describe.runIf(isRoot)('a directory of an earlier owner', () => {
     expect(await offer(next, running)).toMatchObject({ verdict: { ok: true } });
   });
 
-  // i[verify helper.unsafe-command]
   it.each(['on_change', 'signal'])(
     "gets the good files back, but root's %s does not trust it",
     async (step) => {
@@ -214,7 +211,6 @@ describe.runIf(isRoot)('a directory of an earlier owner', () => {
   );
 });
 
-// i[verify app.command-user]
 describe.runIf(isRoot)('a command with user', () => {
   it("has that user's groups and home, reads its input, and keeps its exit code", async () => {
     const { shop, change } = site();
@@ -265,7 +261,6 @@ describe.runIf(isRoot)('a command with user', () => {
     );
   });
 
-  // i[verify app.given-away]
   it("is the cure for root's script with an owner, which is refused before anything is touched", async () => {
     const { at, shop, script, prepare, change, tryOut } = site();
     const locked = shop('1', 'nobody', { prepare: ['mkdir', at()], migrate: script() });

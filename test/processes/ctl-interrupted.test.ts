@@ -8,7 +8,6 @@ beforeEach(() => {
 });
 afterEach(() => place.clear());
 
-// i[verify ctl.interrupted]
 it.each([
   ['prompt', 1, 'error: the change was withdrawn before it was published'],
   ['busy', 130, 'The change may still be published: see `seedling-ctl history`.'],

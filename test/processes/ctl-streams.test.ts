@@ -12,21 +12,18 @@ import { ctlProgram, startChild, within } from './support.ts';
 const full = '/dev/full';
 
 describe.skipIf(process.platform !== 'linux')('output that cannot be written', () => {
-  // i[verify ctl.exit-codes]
   it('a full output device is reported as an error', async () => {
     const { code, stderr } = await run(['--version'], 'stdout');
     expect(code).toBe(3);
     expect(stderr).toMatch(/^error: the answer cannot be written: ENOSPC/);
   });
 
-  // i[verify ctl.exit-codes]
   it('of an error leaves the exit code as it is', async () => {
     expect(await run(['no-such-command'], 'stderr')).toMatchObject({ code: 2, stdout: '' });
   });
 });
 
 describe.skipIf(process.platform !== 'linux')('a home where no directory can be made', () => {
-  // i[verify ctl.exit-codes]
   it('is named, with the variable that gives another, and nothing waits', async () => {
     const argv = ['--host', '127.0.0.1:9', '--accept-new', 'ping'];
     const child = startChild(ctlProgram, argv, { HOME: '/proc' });
@@ -39,7 +36,6 @@ describe.skipIf(process.platform !== 'linux')('a home where no directory can be 
   });
 });
 
-// i[verify ctl.closed-pipe]
 it('a closed pipe leaves the exit code of a wait as it is, and ends a stream of events', async () => {
   const node = await startNode();
   onTestFinished(() => node.stop());

@@ -21,7 +21,6 @@ function writeConfig(name: string, text: string): string {
 }
 
 describe('the options of the daemon', () => {
-  // i[verify daemon.configuration]
   it('is taken setting by setting from wherever it stands', async () => {
     writeConfig('seedling.yaml', 'advertise: [192.0.2.7:7891]\n');
     const daemon = await place.start('a', { env: { SEEDLING_LOG_LEVEL: 'info' } });
@@ -30,7 +29,6 @@ describe('the options of the daemon', () => {
     expect(problems).toEqual([]);
   });
 
-  // i[verify daemon.configuration]
   it('may stand in another file, in JSON, and name the directory in the environment', async () => {
     const config = writeConfig('other.json', JSON.stringify({ listen: [anyPort, anyPort] }));
     const env = { SEEDLING_CONFIG: config, SEEDLING_LISTEN: '' };
@@ -42,7 +40,6 @@ describe('the options of the daemon', () => {
     expect(inUse.stderr).toContain(daemon.dataDir);
   });
 
-  // i[verify daemon.configuration]
   it('is refused with exit code 2 and a message when it makes no sense', async () => {
     const option = await place.run(['--data-dir', place.directory('a'), '--lisen', anyPort]);
     expect(option).toMatchObject({ code: 2, stdout: '' });
@@ -55,7 +52,6 @@ describe('the options of the daemon', () => {
     expect(file.stderr).toContain(path);
   });
 
-  // i[verify daemon.check]
   it('is tested by --check, which creates nothing', async () => {
     const check = (text: string) =>
       place.run(['--check', '--data-dir', place.directory('b'), '--config', writeConfig('next.yaml', text)]);
@@ -86,7 +82,6 @@ describe('the options of the daemon', () => {
 });
 
 describe('a daemon that cannot start', () => {
-  // i[verify daemon.refusals]
   it('because another one uses its directory names that one, which goes on', async () => {
     const first = await place.start('a');
     const second = await place.run(['--data-dir', first.dataDir, '--listen', anyPort]);
@@ -96,7 +91,6 @@ describe('a daemon that cannot start', () => {
     expect(await first.ask('ping')).toEqual({});
   });
 
-  // i[verify daemon.refusals]
   it('the daemon refuses a key that others can read, and says how to protect it', async () => {
     const daemon = await place.start('a');
     await daemon.stop();
@@ -109,7 +103,6 @@ describe('a daemon that cannot start', () => {
     expect((await place.start('a')).fingerprint).toBe(daemon.fingerprint);
   });
 
-  // i[verify daemon.refusals]
   it('because its port is taken names the address, and leaves the directory free', async () => {
     const holder = await place.start('holder');
     const refused = await place.run(['--data-dir', place.directory('a'), '--listen', holder.listening[0]]);
@@ -119,7 +112,6 @@ describe('a daemon that cannot start', () => {
     await place.start('a');
   });
 
-  // i[verify daemon.refusals]
   it('because a newer program wrote its database says so and changes nothing', async () => {
     const daemon = await place.start('a');
     await daemon.stop();
@@ -138,14 +130,12 @@ describe('a daemon that cannot start', () => {
     await place.start('a');
   });
 
-  // i[verify daemon.refusals]
   it.runIf(process.platform === 'linux')('because its directory cannot be made says which', async () => {
     const refused = await within(place.run(['--data-dir', '/proc/a/b', '--listen', anyPort]), 'its end');
     expect(refused).toMatchObject({ code: 1, stdout: '' });
     expect(refused.stderr).toContain('could not read or write /proc/a/b');
   });
 
-  // i[verify daemon.refusals]
   it('the daemon names the file that is in place of its data directory', async () => {
     writeFileSync(place.directory('file'), '');
     const refused = await place.run(['--data-dir', place.directory('file'), '--listen', anyPort]);

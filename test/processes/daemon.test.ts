@@ -18,7 +18,6 @@ afterEach(() => place.clear());
 const addressFile = (daemon: Daemon) => join(daemon.dataDir, 'oi.address');
 
 describe('a daemon that starts', () => {
-  // i[verify daemon.ready] i[verify daemon.address-file]
   it('prints one line when it serves, and writes the same addresses to a file, which only its user may read', async () => {
     const daemon = await place.start('a', { listen: ['127.0.0.1:0', '[::1]:0'] });
     expect(daemon.stdout).toEqual([
@@ -51,7 +50,6 @@ describe('a daemon that starts', () => {
     ).resolves.toBeUndefined();
   });
 
-  // i[verify daemon.address-file]
   it('rewrites the addresses that a killed one left', async () => {
     const killed = await place.start('a');
     await killed.stop('SIGKILL');
@@ -63,7 +61,6 @@ describe('a daemon that starts', () => {
     expect(await again.ask('ping')).toEqual({});
   });
 
-  // i[verify daemon.problems]
   it('warns that no other machine can reach it when it listens on loopback only', async () => {
     const warned = (daemon: Daemon) =>
       daemon.log().filter(({ level, code }) => level === 40 && code === 'loopback-only');
@@ -79,7 +76,6 @@ describe('a daemon that starts', () => {
 });
 
 describe('a daemon that receives a stop signal', () => {
-  // i[verify daemon.stop]
   it('by any of three signals tells its peers, cleans up and exits with 0', async () => {
     let [a, b] = await pair();
     const watch = await b.follow();
@@ -107,7 +103,6 @@ describe('a daemon that receives a stop signal', () => {
     }
   });
 
-  // i[verify daemon.stop]
   it('stops during its start with exit code 0', async () => {
     await (await place.start('a')).stop();
     const child = startChild(daemonProgram, ['--data-dir', place.directory('a'), '--listen', '127.0.0.1:0']);
@@ -119,7 +114,6 @@ describe('a daemon that receives a stop signal', () => {
     expect(existsSync(join(place.directory('a'), 'lock.pid'))).toBe(false);
   });
 
-  // i[verify daemon.stop]
   it.each(variations('SIGTERM', 'SIGINT', 'SIGHUP'))(
     'by %s while it still loads, exits with 0 and wrote nothing',
     async (signal) => {
@@ -136,7 +130,6 @@ describe('a daemon that receives a stop signal', () => {
     },
   );
 
-  // i[verify daemon.stop]
   it.each(['SIGTERM', 'SIGINT', 'SIGHUP'])(
     'by %s at the last moment before it starts, exits with 0 and does not start',
     async (signal) => {
@@ -147,7 +140,6 @@ describe('a daemon that receives a stop signal', () => {
     },
   );
 
-  // i[verify daemon.stop]
   it('ends the connections of its operators with the reason', async () => {
     const daemon = await place.start('a');
     const watch = await daemon.follow();
@@ -157,7 +149,6 @@ describe('a daemon that receives a stop signal', () => {
 });
 
 describe('the log', () => {
-  // i[verify daemon.log]
   it('is lines of JSON on stderr, one for every event, at no level with the values of params', async () => {
     const a = await place.start('a', { argv: ['--log-level', 'trace'] });
     await a.ask('grove', 'init', '--label', 'a');
@@ -174,7 +165,6 @@ describe('the log', () => {
     for (const { time } of lines) expect(new Date(time).toISOString()).toBe(time);
   });
 
-  // i[verify daemon.log]
   it.each([
     ['silent', 0],
     ['warn', 1],

@@ -13,7 +13,7 @@ describe('a leader whose disk damaged the newest payload', () => {
   });
   afterEach(() => place.clear());
 
-  // g[verify leader.lost-payload] i[verify daemon.repaired]
+  // g[verify leader.lost-payload]
   it('says so, refuses a change, and goes on above the lost number when it is forced', async () => {
     const first = await place.start('a');
     await first.ask('grove', 'init', '--label', 'a');
@@ -72,7 +72,6 @@ if (isLongRun)
     const place = createPlace();
     afterEach(() => place.clear());
 
-    // i[verify daemon.repaired] i[verify daemon.damage]
     // In a short run, `store/repair-grove.test.ts` shows this.
     it('says that only the history lacks it, and publishes', async () => {
       const first = await place.start('a');

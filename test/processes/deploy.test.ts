@@ -9,7 +9,6 @@ import { confirmWithin, createPlace } from './support.ts';
 
 const refused = (exitCode: number, words: string) => ({ exitCode, stderr: expect.stringContaining(words) });
 
-// i[verify deploy.command] i[verify deploy.place] i[verify deploy.guard] i[verify deploy.diagnosis]
 it('deploys a directory, signs nothing when it stops, and shows a terminal why a release failed', async () => {
   const place = createPlace();
   onTestFinished(() => place.clear());
@@ -100,7 +99,6 @@ it('deploys a directory, signs nothing when it stops, and shows a terminal why a
   await office.ask('set', 'quiet-hours', 'always', '--wait');
   writeFileSync(at('shop.json'), JSON.stringify(shop));
 
-  // i[verify ctl.wait]
   release('good 5');
   const interrupt = new AbortController();
   const stranger = [

@@ -44,7 +44,6 @@ describe('seedling-ctl doctor', () => {
   });
   afterEach(() => place.clear());
 
-  // i[verify ctl.doctor]
   it('ends with 0 for a node that lacks nothing', async () => {
     const node = await place.start('a', { argv: ['--advertise', '192.0.2.7:7891'] });
     await node.ask('grove', 'init', '--label', 'a');
@@ -53,7 +52,7 @@ describe('seedling-ctl doctor', () => {
     expect({ exitCode, ok, wrong }).toEqual({ exitCode: 0, ok: true, wrong: [] });
   });
 
-  // i[verify ctl.doctor] i[verify server.status]
+  // i[verify server.status]
   it('looks at node, ports, clock, links, disk and rights of a member', async () => {
     const leader = await place.start('leader');
     const member = await place.start('member');
@@ -79,7 +78,6 @@ describe('seedling-ctl doctor', () => {
     expect((await leader.ctl('doctor')).stdout).toMatch(/^✓ links +1 of 1 other member linked$/m);
   });
 
-  // i[verify ctl.doctor]
   it('ends with 1 and names the command when a key is open to others, and changes nothing itself', async () => {
     const node = await place.start('a');
     const key = join(node.dataDir, 'local.key');
@@ -98,7 +96,6 @@ describe('seedling-ctl doctor', () => {
     expect(contentsOf(node.dataDir)).toEqual(before);
   });
 
-  // i[verify ctl.doctor]
   it('says why a node cannot start or is not safe in its directory', async () => {
     const { dataDir, stop } = await place.start('a');
     await stop();
@@ -121,7 +118,6 @@ describe('seedling-ctl doctor', () => {
     ]);
   });
 
-  // i[verify ctl.doctor]
   it.runIf(canMount)('says that a disk is read-only', () => {
     const directory = place.directory('read-only');
     mkdirSync(directory);
@@ -131,7 +127,6 @@ describe('seedling-ctl doctor', () => {
     expect(stdout).toContain(`✗ disk      the file system of ${directory} is read-only`);
   });
 
-  // i[verify ctl.doctor]
   it('says that no node runs, and still looks at disk and rights', async () => {
     const node = await place.start('a');
     await node.stop();
@@ -149,7 +144,6 @@ describe('seedling-ctl doctor', () => {
     expect(existsSync(nowhere)).toBe(false);
   });
 
-  // i[verify ctl.doctor] i[verify ctl.doctor-memory]
   it.runIf(canMount)(
     'says how much room a small disk has, how much a node needs, and that it is only memory',
     () => {
@@ -165,7 +159,6 @@ describe('seedling-ctl doctor', () => {
     },
   );
 
-  // i[verify ctl.doctor]
   it('prints each problem of the node, and no secret', async () => {
     const node = await place.start('a');
     await node.ask('grove', 'init', '--label', 'a');

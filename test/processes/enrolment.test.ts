@@ -47,7 +47,7 @@ async function refusalOf(name: string, token: string): Promise<string> {
   return message;
 }
 
-// i[verify daemon.join] g[verify enrolment.together]
+// g[verify enrolment.together]
 it('several machines with one token and one app file are members, and their apps follow the grove', async () => {
   const count = isLongRun ? 10 : 4;
   const leader = await startLeader();
@@ -89,7 +89,6 @@ function readIfThere(path: string): string {
   }
 }
 
-// i[verify daemon.join]
 it('a machine that is started again with its token stays what it is: a member, or outside after it left', async () => {
   const leader = await startLeader();
   const { id, token } = await createToken(leader);
@@ -111,7 +110,7 @@ it('a machine that is started again with its token stays what it is: a member, o
   expect(outside.log().map(({ msg }) => msg)).toContainEqual(expect.stringContaining('left the grove'));
 });
 
-// i[verify daemon.join] g[verify enrolment.end]
+// g[verify enrolment.end]
 it('a node ends when its token is mistyped, and has a problem when it is withdrawn, a day old, or of a grove that is no more', async () => {
   const leader = await startLeader();
   const { token } = await createToken(leader, '--uses', '5');
@@ -146,7 +145,6 @@ it('a node ends when its token is mistyped, and has a problem when it is withdra
   expect(await membersOf(restarted)).toHaveLength(1);
 });
 
-// i[verify daemon.join]
 it('a node whose leader is away says so in its status, and joins when the leader is back', async () => {
   const leader = await startLeader();
   const { token } = await createToken(leader);
@@ -161,7 +159,7 @@ it('a node whose leader is away says so in its status, and joins when the leader
   await joined(machine);
 });
 
-// i[verify daemon.new-identity] g[verify enrolment.copy]
+// g[verify enrolment.copy]
 it('copies of one data directory become members of their own after --new-identity', async () => {
   const leader = await startLeader();
   const { token } = await createToken(leader, '--uses', '3');
@@ -195,7 +193,6 @@ it('copies of one data directory become members of their own after --new-identit
   });
 });
 
-// i[verify restore.tokens] i[verify restore.keys] i[verify keys.confirm] i[verify restore.apps]
 it('a restored leader has no valid token, lists its operator keys as a problem, and runs its apps once', async () => {
   const leader = await startLeader();
   const [app, runs, backup] = ['app.json', 'runs', 'backup'].map((name) => join(place.path, name)) as [

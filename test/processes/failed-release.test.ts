@@ -7,7 +7,7 @@ import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { formGrove } from './publishing.ts';
 import { confirmWithin, createPlace } from './support.ts';
 
-// g[verify diagnose.failed-run] g[verify report.release-advice] i[verify release.changed-files]
+// g[verify diagnose.failed-run] g[verify report.release-advice]
 it("a failed release ends with the program's error, and with advice that works", async () => {
   const place = createPlace();
   onTestFinished(() => place.clear());

@@ -79,7 +79,6 @@ function deployed(): readonly (readonly string[])[] {
 }
 
 describe('the page on params and trials', () => {
-  // i[verify ctl.groups] i[verify ctl.levels] i[verify ctl.change-lines]
   it('gives a group and a member their own values', async () => {
     const { stdout, stderr } = await succeeds(shell(levels));
     expect(stdout).toContain('+ in the group north: clinic-1, clinic-2\n');
@@ -92,14 +91,12 @@ describe('the page on params and trials', () => {
     );
   });
 
-  // i[verify ctl.trial-wait] i[verify ctl.try-on]
   it('promotes a good release after its bake time', async () => {
     const { stderr } = await succeeds(shell(promoted));
     expect(stderr).toMatch(/bak/i);
     expect(deployed()).toEqual(clinics.map(() => ['1.5.0', '1.6.0']));
   });
 
-  // i[verify ctl.trial]
   it('leaves the promotion to a person without --promote', async () => {
     const { stdout } = await succeeds(shell(byHand));
     expect(stdout).toContain('~ release (on trial): 1.6.0 → 1.7.0\n');
@@ -107,7 +104,7 @@ describe('the page on params and trials', () => {
     expect(deployed().map((releases) => releases.at(-1))).toEqual(['1.7.0', '1.7.0', '1.7.0']);
   });
 
-  // i[verify ctl.trial-wait] i[verify roles.refusal]
+  // i[verify roles.refusal]
   it('lets a CI job preview a change, fail on a bad release and promote a good one, and change a group unless that has a secret', async () => {
     await succeeds(shell(makeKey));
     const exported = readFileSync(join(work, 'settings.yaml'), 'utf8');
@@ -155,7 +152,6 @@ describe('the page on params and trials', () => {
 });
 
 describe('in the grove of that page', () => {
-  // i[verify ctl.try-on]
   it.each([
     [['--try-on', '']],
     [['--on', '']],
@@ -168,7 +164,6 @@ describe('in the grove of that page', () => {
     expect((await leader.ctl('get', 'release')).stdout).not.toContain('by mistake');
   });
 
-  // i[verify ctl.levels] i[verify ctl.revert-secrets]
   it('a new value of a secret that only a member has stays a secret, and a revert names it', async () => {
     const { seq } = (await leader.ask('set', 'tls-key', 'the next key', '--on', 'clinic-3')) as {
       seq: number;
@@ -182,14 +177,13 @@ describe('in the grove of that page', () => {
     });
   });
 
-  // i[verify ctl.levels]
   it('a value of an earlier version is the one that the member had then', async () => {
     const { seq } = (await leader.ask('unset', 'ntp-server', '--on', 'north')) as { seq: number };
     const then = await leader.ask('get', 'ntp-server', '--on', 'clinic-1', '--seq', String(seq - 1));
     expect(then).toMatchObject({ value: '192.0.2.9', source: 'group', group: 'north' });
   });
 
-  // i[verify ctl.trial-wait] g[verify trial.key-revoked]
+  // g[verify trial.key-revoked]
   it('a wait ends with 4 when its time is over, when the key of its trial is revoked, and when the leader goes off', async () => {
     const failure = async (...argv: string[]) => {
       const { exitCode, stderr } = await leader.ctl('--json', ...argv);
@@ -215,7 +209,6 @@ describe('in the grove of that page', () => {
     });
   });
 
-  // i[verify ctl.levels]
   it('a grove that is founded again names the level of each secret to set anew', async () => {
     const { stdout } = await (clinics[1] as Daemon).ctl('grove', 'found-again', '--accept=leader-heard');
     expect(stdout).toContain('set tls-key --kind password --file FILE --on clinic-3\n');

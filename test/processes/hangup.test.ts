@@ -17,7 +17,6 @@ describe('a node whose terminal closes', () => {
   });
   afterEach(() => place.clear());
 
-  // i[verify daemon.hangup]
   it.each(
     variations<[string, string[]]>(
       ['nohup', ['sh', '-c', 'shift; exec nohup "$@"', 'sh']],
@@ -40,7 +39,6 @@ describe('a node whose terminal closes', () => {
     expect(await node.stop()).toEqual({ code: 0, signal: null });
   });
 
-  // i[verify daemon.hangup] i[verify daemon.stop]
   it('stops when it did not inherit the signal as ignored', async () => {
     const env = { SEEDLING_HANGUP: 'ignored' };
     const node = await place.start('a', { through: ['sh', '-c', byName, 'sh'], env });

@@ -34,7 +34,6 @@ afterAll(async () => {
 const paths = ['/', '/index.html', '/api/about', '/api/trace', '/charts.json', '/nothing'];
 
 describe('without a session', () => {
-  // w[verify access.unauthorised]
   it.each(paths)('%s is refused', async (path) => {
     const answer = await ask(page, path);
     expect(answer.status).toBe(401);
@@ -74,7 +73,6 @@ describe('without a session', () => {
 });
 
 describe('the token', () => {
-  // w[verify access.token]
   it('the token is in a file that only its owner can read, and stays the same after a restart', async () => {
     const file = join(node.dataDir, 'inspector.token');
     expect(statSync(file).mode & 0o777).toBe(0o600);
@@ -99,7 +97,6 @@ describe('the token', () => {
     expect(run.stderr).toMatch(/inspector\.token is open to other users/);
   });
 
-  // w[verify access.session]
   it('is exchanged for a cookie that scripts and other sites cannot use', async () => {
     const { status, headers } = await ask(page, `/?token=${page.token}`);
     expect(status).toBe(303);
@@ -112,7 +109,6 @@ describe('the token', () => {
     expect(posted.headers['set-cookie']?.[0]).toContain('HttpOnly');
   });
 
-  // w[verify access.session]
   it('a session is renewed by every request in its second half', async () => {
     const now = () => Date.now() - 0.6 * sessionMs;
     const old = new Sessions({ token: page.token, fingerprint: node.fingerprint, now }).begin();
@@ -159,7 +155,6 @@ describe('the token', () => {
 });
 
 describe('a request of another site', () => {
-  // w[verify access.host]
   it.each([
     'evil.example',
     'evil.example:7892',
@@ -182,7 +177,6 @@ describe('a request of another site', () => {
     },
   );
 
-  // w[verify access.origin]
   it.each<[string, { readonly [name: string]: string }]>([
     ['another origin', { origin: 'http://evil.example' }],
     ['another port of this machine', { origin: 'http://127.0.0.1:3000' }],
@@ -199,7 +193,6 @@ describe('a request of another site', () => {
     ).toBe(403);
   });
 
-  // w[verify access.websocket]
   it.each(['/api/feed', '/inspect'])('for a WebSocket to %s is refused', async (path) => {
     await expect(openSocket(page, { ...session, origin: 'http://evil.example' }, path)).rejects.toThrow(
       'HTTP 403',
@@ -213,7 +206,6 @@ describe('a request of another site', () => {
     expect(await feed.closed).toBe(1005);
   });
 
-  // w[verify access.headers]
   it('finds nothing it could frame, guess or script', async () => {
     for (const path of ['/', '/api/about', '/metrics', '/nothing']) {
       const { headers } = await ask(page, path, { headers: session });
@@ -233,7 +225,6 @@ describe('a request of another site', () => {
 });
 
 describe('with a session', () => {
-  // w[verify page.files]
   it.each([
     '/../package.json',
     '/../../../../../../etc/passwd',
@@ -251,7 +242,6 @@ describe('with a session', () => {
     expect(answer.text).not.toContain('root:');
   });
 
-  // w[verify page.requests]
   it('a request is answered as the operator interface answers it', async () => {
     expect(await call(page, session, '/server/ping')).toEqual({ result: {} });
     expect(await call(page, session, '/grove/params')).toEqual({
@@ -294,7 +284,6 @@ describe('with a session', () => {
     expect(JSON.parse(noJson.text)).toMatchObject({ error: { code: 'invalid_request' } });
   });
 
-  // w[verify page.refusal-heard]
   it.each([
     ['that is too long', '/api/request', 413, {}],
     ['without a session', '/api/request', 401, { cookie: '' }],
@@ -306,7 +295,6 @@ describe('with a session', () => {
     expect(JSON.parse(answer.text)).toMatchObject({ error: { message: expect.any(String) } });
   });
 
-  // w[verify page.refusal-heard]
   it('the node goes on when a client disconnects in the middle of a refused request', async () => {
     const { hostname, port } = new URL(page.origin);
     const socket = connect(Number(port), hostname);
@@ -324,7 +312,6 @@ describe('with a session', () => {
     expect((await ask(page, '/healthz')).status).toBe(200);
   });
 
-  // w[verify page.actor]
   it('a change is recorded under the session, whatever the request says', async () => {
     const watch = await node.follow();
     const body = JSON.stringify({
@@ -340,7 +327,6 @@ describe('with a session', () => {
 });
 
 describe('a page that only shows', () => {
-  // w[verify page.read-only]
   it('is answered what it reads and refused what it changes', async () => {
     const shown = await place.start('read-only', {
       argv: ['--inspect', '127.0.0.1:0', '--inspect-read-only'],
@@ -366,7 +352,6 @@ describe('a page that only shows', () => {
 });
 
 describe('where the page is served', () => {
-  // w[verify page.serve]
   it('the page is served only with --inspect', async () => {
     const plain = await place.start('plain');
     expect(() => pageOf(plain.dataDir)).toThrow('ENOENT');
@@ -389,7 +374,6 @@ describe('where the page is served', () => {
     expect(run.stdout).toBe('');
   });
 
-  // w[verify access.loopback-only]
   it('is no address beyond loopback without TLS', async () => {
     const argv = ['--data-dir', place.directory('open'), '--listen', '127.0.0.1:0', '--inspect', '0.0.0.0:0'];
     const run = await place.run(argv);
@@ -415,7 +399,6 @@ describe('where the page is served', () => {
     feed.close();
   });
 
-  // w[verify access.certificate]
   it('is not served with the key of another certificate, and the node says so at its start', async () => {
     const { privateKey } = createEphemeralIdentity();
     const certificate = join(place.path, 'other.crt');
@@ -443,7 +426,6 @@ describe('where the page is served', () => {
     }
   });
 
-  // w[verify page.configuration]
   it('can be said in the environment and in the file, and half a certificate is refused', async () => {
     const env = { SEEDLING_INSPECT: '127.0.0.1:0', SEEDLING_INSPECT_READ_ONLY: 'true' };
     const fromEnvironment = await place.start('env', { env });
@@ -459,7 +441,6 @@ describe('where the page is served', () => {
 });
 
 describe('monitoring', () => {
-  // w[verify monitoring.paths]
   it('reads numbers and two answers', async () => {
     const metrics = await ask(page, '/metrics');
     expect(metrics.status).toBe(200);
@@ -473,7 +454,6 @@ describe('monitoring', () => {
     expect(await ask(page, '/readyz')).toMatchObject({ status: 200, text: 'leading\n' });
   });
 
-  // w[verify monitoring.loopback]
   it.each(['x-forwarded-for', 'forwarded', 'via'])(
     'is not for those whom a proxy lets in (%s)',
     async (name) => {

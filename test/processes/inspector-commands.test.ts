@@ -28,7 +28,6 @@ afterAll(async () => {
 });
 
 describe('seedling-ctl inspect', () => {
-  // w[verify ctl.inspect]
   it('prints an address that opens the page', async () => {
     const { url } = (await leader.ask('inspect')) as { url: string };
     expect((await leader.ctl('inspect')).stdout).toBe(`${url}\n`);
@@ -57,7 +56,6 @@ async function filesOf(path: string): Promise<ReadonlyMap<string, string>> {
 }
 
 describe('seedling-ctl debug bundle', () => {
-  // w[verify ctl.debug-bundle]
   // i[verify server.debug]
   it.each([
     ['with the inspector, from before it was asked', () => leader],
@@ -117,7 +115,6 @@ describe('seedling-ctl debug bundle', () => {
 });
 
 describe('seedling-ctl machines', () => {
-  // w[verify ctl.machines]
   it('lists the machines and draws each, without a node', async () => {
     const { stdout } = await ctl(['--json', 'machines']);
     const all = JSON.parse(stdout) as readonly { readonly name: string; readonly about: string }[];
@@ -155,7 +152,6 @@ it('the history says who asked for a change, where it was asked for', async () =
 });
 
 describe('grove-sim --inspect', () => {
-  // w[verify page.trace]
   it('shows its run in the same page until it is interrupted, and leaves nothing behind', async () => {
     const sim = startChild(simProgram, ['--nodes', '3', '--publishes', '1', '--inspect']);
     const url = await within(shownAt(sim.process), 'the address of the page');

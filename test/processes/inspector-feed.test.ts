@@ -93,7 +93,6 @@ describe('a page that follows the machines', () => {
     }
   });
 
-  // w[verify feed.batched]
   it('delivers events in order and with the transitions taken', async () => {
     const supervisor = actors[0]?.id ?? '';
     const publisher = actors.find(({ machine }) => machine === 'publisher')?.id ?? '';
@@ -158,7 +157,6 @@ describe('a page that follows the machines', () => {
     await feed.frame(isFrame('contexts', (frame) => feed.frames.indexOf(frame) >= before));
   });
 
-  // w[verify feed.allow-list]
   it('never gets the value of a param, a signature or a seed', async () => {
     const text = JSON.stringify(feed.frames);
     expect(text).toContain('"greeting"');
@@ -196,7 +194,6 @@ describe('a page that follows events and convergence', () => {
     feed.close();
   });
 
-  // w[verify feed.convergence]
   it('is told when this node and each linked member held a number, also of before', async () => {
     const seq = await publish();
     const feed = await open();
@@ -261,7 +258,6 @@ describe('a tool of others', () => {
     readonly [field: string]: unknown;
   }
 
-  // w[verify feed.tools]
   it('is spoken to in the messages of @statelyai/inspect', async () => {
     const feed = await openSocket<Stately>(page, {}, `/inspect?token=${page.token}`);
     const root = await feed.frame(({ type }) => type === '@xstate.actor');
@@ -293,7 +289,6 @@ describe('a tool of others', () => {
 });
 
 describe("the ecosystem's own reader", () => {
-  // w[verify feed.tools]
   it('attaches to a node and follows it', async () => {
     const server = `${page.origin.replace('http', 'ws')}/inspect?token=${page.token}`;
     const seen: { readonly type: string; readonly sessionId: string }[] = [];
@@ -319,7 +314,6 @@ describe("the ecosystem's own reader", () => {
 });
 
 describe('a query', () => {
-  // w[verify feed.queries]
   it('is answered whole once, then with its changes, and only for methods that read', async () => {
     await call(page, session, '/grove/params/set', {
       name: 'long',
@@ -348,7 +342,6 @@ describe('a query', () => {
     feed.close();
   });
 
-  // w[verify access.session]
   it('is not answered after the end of its session', async () => {
     const own = await signIn(page);
     const headers = { ...own, origin: page.origin };

@@ -39,7 +39,6 @@ beforeAll(async () => {
 afterAll(() => place.clear());
 
 describe('pages on a busy node, half of which do not read', () => {
-  // w[verify feed.slow-page]
   it('use bounded memory; a page that does not read loses records and is told so, while other pages and the grove lose nothing', async () => {
     const readers = await Promise.all(Array.from({ length: readersCount }, openPage));
     const idlers = await Promise.all(Array.from({ length: idlersCount }, openPage));
@@ -83,7 +82,6 @@ describe('pages on a busy node, half of which do not read', () => {
 });
 
 describe('a connection that was opened ahead and never used', () => {
-  // w[verify page.unused]
   it('closes an idle connection without an answer, which a browser would take as the answer to its next request', async () => {
     expect(await unused).toBe('');
   });

@@ -21,7 +21,6 @@ function asService() {
 
 const onLinux = it.runIf(process.platform === 'linux');
 
-// i[verify daemon.log-journal] i[verify daemon.log-levels]
 onLinux('a failed app is a readable warning in the journal', async () => {
   const { through, lines } = asService();
   const node = await place.start('a', { through });
@@ -34,14 +33,12 @@ onLinux('a failed app is a readable warning in the journal', async () => {
   expect(lines().filter((line) => !/^<[346]>[^{]/.test(line))).toEqual([]);
 });
 
-// i[verify daemon.log-journal]
 onLinux('the reason of a failed start is an error in the journal', async () => {
   const { through, lines } = asService();
   await expect(place.start('a', { through, argv: ['--log-format', 'xml'] })).rejects.toThrow();
   expect(lines()).toEqual([expect.stringMatching(/^<3>seedlingd: --log-format must be auto or json/)]);
 });
 
-// i[verify daemon.log-journal]
 it('a node that only inherited the variable of a service writes JSON', async () => {
   const node = await place.start('a', { env: { JOURNAL_STREAM: '8:12345' } });
   await node.stop();

@@ -20,7 +20,6 @@ describe('a node that is killed', () => {
   let place: Place;
   afterEach(() => place.clear());
 
-  // i[verify daemon.restart]
   it(
     'in the midst of publishes comes back as it was, whichever it is and whenever it happens',
     async () => {
@@ -73,7 +72,6 @@ describe('a node that is killed', () => {
     timeoutMs,
   );
 
-  // i[verify daemon.restart]
   it('a node killed right after its join finds its grove again, even if all nodes were killed', async () => {
     place = createPlace();
     const members = await startGrove();

@@ -90,7 +90,6 @@ describe.runIf(canPlayMachines())('a grove whose leader is lost, by the commands
     await expect.poll(sign).toMatchObject({ params: [{ name: 'text', value: 'haere mai' }] });
   }
 
-  // i[verify backup.whole] i[verify restore.next]
   it(
     'goes on from a backup on a new machine, also when the backup is older than the newest version',
     async () => {

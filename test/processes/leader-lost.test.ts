@@ -44,7 +44,7 @@ describe('a grove whose leader is lost', () => {
       `number ${number}`,
     );
 
-  // g[verify terms.take-over] g[verify terms.replaced] g[verify terms.set-aside] i[verify daemon.advice]
+  // g[verify terms.take-over] g[verify terms.replaced] g[verify terms.set-aside]
   it('continues with one command on a standby, and the old leader follows and reports its discarded versions', async () => {
     const [a, b, c] = await grove('a', 'b', 'c');
     if (a === undefined || b === undefined || c === undefined) throw new Error('three nodes');

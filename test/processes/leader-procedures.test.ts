@@ -239,7 +239,6 @@ describe('a stolen leader is ended', () => {
     for (const thief of [office, accomplice]) expect(readers).not.toContain(thief.fingerprint);
   }
 
-  // i[verify grove.recovery-answer] i[verify grove.undone]
   it('with the recovery key', async () => {
     await follow(office, stepsUnder('Prepare')[0]);
     await steal();

@@ -13,7 +13,6 @@ describe.runIf(process.platform === 'linux')('a node', () => {
   });
   afterEach(() => place.clear());
 
-  // i[verify daemon.log-lost]
   it('starts and publishes while the disk of its log is full', async () => {
     const node = await place.start('a', { through: ['sh', '-c', 'exec "$@" 2>/dev/full', 'sh'] });
     await node.ask('grove', 'init', '--label', 'clinic-1');
@@ -21,7 +20,6 @@ describe.runIf(process.platform === 'linux')('a node', () => {
     expect(await node.stop()).toEqual({ code: 0, signal: null });
   });
 
-  // i[verify daemon.log-lost]
   it('goes on when its ready line cannot be written, and says so in its log', async () => {
     const dataDir = place.directory('b');
     const full = openSync('/dev/full', 'w');
@@ -41,7 +39,6 @@ describe.runIf(process.platform === 'linux')('a node', () => {
     expect(await exited).toBe(0);
   });
 
-  // i[verify daemon.log-lost]
   it('works while the reader of both its pipes rests, and then says how many lines are missing', async () => {
     const dataDir = place.directory('c');
     const definitions = place.directory('definitions');

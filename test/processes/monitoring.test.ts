@@ -31,7 +31,6 @@ async function scrape(): Promise<string> {
 }
 
 describe('a node with --metrics', () => {
-  // w[verify monitoring.alone]
   it('answers Prometheus and health checks, and has neither page nor token', async () => {
     const node = await place.start('alone', { argv: ['--metrics', '127.0.0.1:0'] });
     await node.ask('grove', 'init', '--label', 'alone');
@@ -52,7 +51,6 @@ describe('a node with --metrics', () => {
 });
 
 describe('the figures of a node', () => {
-  // w[verify monitoring.conventions]
   it('keep Prometheus’ conventions, as promtool judges them', async () => {
     const { status, stdout, stderr } = spawnSync('promtool', ['check', 'metrics'], {
       input: await scrape(),
@@ -61,7 +59,6 @@ describe('the figures of a node', () => {
     expect({ status, said: stdout + stderr }).toEqual({ status: 0, said: '' });
   });
 
-  // w[verify monitoring.conventions]
   it('are exactly those that the documentation lists, and alerts and dashboard use no other', async () => {
     const names = [...(await scrape()).matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
     const read = (name: string) => readFileSync(join(documents, name), 'utf8');
@@ -76,7 +73,6 @@ describe('the figures of a node', () => {
     for (const [name] of used) expect(names).toContain(name.replace(/_bucket$/, ''));
   });
 
-  // w[verify monitoring.problems] w[verify monitoring.rollout]
   it('tell problems by their code, and on the leader how many members stand how', async () => {
     const text = await scrape();
     expect(text).toMatch(/^grove_build_info\{version="[^"]+",node_version="[^"]+"\} 1$/m);
@@ -87,7 +83,6 @@ describe('the figures of a node', () => {
     expect(text).toMatch(/^grove_rollout_lost_members 0$/m);
   });
 
-  // w[verify monitoring.independent]
   it('two consecutive readers get the same metrics', async () => {
     const steady = (text: string) =>
       text.split('\n').filter((line) => /^(process_start_time|grove_publish_seconds|grove_seq)/.test(line));
@@ -137,7 +132,6 @@ describe('a real Prometheus', () => {
     await gone;
   });
 
-  // w[verify monitoring.dashboard]
   it('answers each query of the dashboard with figures of the node', async () => {
     const { panels, templating } = JSON.parse(
       readFileSync(join(documents, 'grafana.json'), 'utf8'),
@@ -157,7 +151,6 @@ describe('a real Prometheus', () => {
     await expect.poll(() => countSeries(address, 'count by (job) (grove_build_info)')).toBe(1);
   });
 
-  // w[verify monitoring.names]
   it('names the site whose app fails and the site that is off, and so does the script for cron', async () => {
     const path = (name: string) => join(place.path, name);
     const site = await place.start('nelson');
@@ -187,7 +180,6 @@ describe('a real Prometheus', () => {
     expect(mailed()).toBe('All members are well again.\n');
   });
 
-  // w[verify monitoring.alerts] w[verify monitoring.no-leader]
   it('takes the alert file, and its alerts fire for a node without links, a paused or aborted trial, a hand-over and a node that is gone', async () => {
     expect(spawnSync('promtool', ['check', 'rules', join(documents, 'alerts.yml')]).status).toBe(0);
     await expect.poll(() => firing(address)).toContainEqual(['GroveNoLinks', page.host]);

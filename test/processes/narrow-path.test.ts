@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { canSeparate, layCable } from './namespaces.ts';
 import { createPlace, ctlProgram, deadlineMs } from './support.ts';
 
-// t[verify carrier.short-segments] t[verify carrier.probe-path] i[verify ctl.doctor-paths]
+// t[verify carrier.short-segments] t[verify carrier.probe-path]
 it.runIf(canSeparate())('a long value reaches the site, and doctor names the path', async () => {
   const [place, cable] = [createPlace(), await layCable()];
   onTestFinished(async () => {

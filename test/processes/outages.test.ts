@@ -19,7 +19,7 @@ async function outage(fault: 'descriptors' | 'reads'): Promise<string> {
   return (await promisify(execFile)('/bin/sh', limited, { env, timeout: 170_000 })).stdout;
 }
 
-// g[verify membership.begin-again] w[verify monitoring.loaded]
+// g[verify membership.begin-again]
 it.runIf(process.platform === 'linux')(
   'a leader and a member outlive a time without descriptors, and one of read errors, and keep their value',
   async () => {

@@ -96,7 +96,7 @@ async function nextNews({ lines }: HostilePeer, knownSeq: number): Promise<Line>
 }
 
 describe('a change past 240 KiB', () => {
-  // g[verify payload.leader-size] i[verify ctl.exit-codes] i[verify ctl.json]
+  // g[verify payload.leader-size]
   it('is refused with both numbers, and takes no sequence number', async () => {
     const before = await statusOf(grove.leader);
     const { exitCode, stdout, stderr } = await setParam('too-much', 60_000);

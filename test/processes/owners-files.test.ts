@@ -86,7 +86,6 @@ function machine() {
 
 const failing = (words: string) => ({ failure: { message: expect.stringContaining(words) } });
 
-// i[verify helper.owners-files]
 describe.runIf(process.getuid?.() === 0)("a root app's file in a service's directory", () => {
   // g[verify copies.paths]
   it('comes from a source with the rights of that owner, and is undone', async () => {

@@ -33,7 +33,6 @@ const commit = (subject: string) => `
 echo "require('net').createServer((client) => client.end('${subject}')).listen('socket')" >shop/server.js
 git add . && git commit -m '${subject}'`;
 
-// i[verify deploy.stale] i[verify deploy.untrusted] i[verify deploy.counted] i[verify ctl.fleet-logs]
 it('runs on every site the release that apps fleet names, after each step of the page', async () => {
   const place = createPlace();
   const at = (...path: string[]) => join(place.path, ...path);
@@ -172,7 +171,6 @@ it('runs on every site the release that apps fleet names, after each step of the
       /replaces release \d+ "\w+ Add receipts" \(ben, .*--accept stale-checkout/s,
     ),
   });
-  // i[verify ctl.hidden-question]
   const redirected =
     "echo >>shop/server.js; echo n | script -qc 'seedling-ctl apps deploy shop.yaml --on sites --accept stale-checkout >~/log 2>&1' /dev/null; git checkout -q shop";
   for (const shown of [await type('ana', redirected), readFileSync(at('ana/log'), 'utf8')])
@@ -245,7 +243,6 @@ it('runs on every site the release that apps fleet names, after each step of the
     'ana',
     `seedling-ctl apps deploy shop.yaml --on sites --try-on site-1 --bake 1s; git commit -am Try${commit('Fix tax')}`,
   );
-  // i[verify deploy.guard]
   expect((await deploy('ana', '', '--json')).stderr).toContain('operation_in_progress');
   expect(await type('ana', 'git status --short')).toBe('');
   await type('ana', reference.take('on your computer, with everything committed'), {

@@ -23,7 +23,7 @@ describe('a running node whose config file was edited', () => {
   });
   afterEach(() => place.clear());
 
-  // i[verify daemon.reload] i[verify server.reload]
+  // i[verify server.reload]
   it('changes its log level at once, and names the settings that wait for a restart', async () => {
     expect(await node.ask('reload')).toEqual(unchanged);
     expect(node.log().map(({ level }) => level)).not.toContain(30);
@@ -36,7 +36,6 @@ describe('a running node whose config file was edited', () => {
     expect(node.log().map(({ msg }) => msg)).toContain('the configuration was read again');
   });
 
-  // i[verify daemon.reload]
   it('applies the definitions of its apps again, and says which one has a mistake', async () => {
     configure(`apps_dir: ${apps}`, 'log_level: warn');
     writeFileSync(join(apps, 'time.yaml'), 'app: time\nparams:\n  - name: servers\n');
@@ -56,7 +55,6 @@ describe('a running node whose config file was edited', () => {
     expect(JSON.stringify(await node.ask('grove', 'status'))).not.toContain('definition-refused');
   });
 
-  // i[verify daemon.reload]
   it('refuses a file with a mistake, names file, line and setting, and keeps what it had', async () => {
     configure('log_level: info', 'announce_first_bytes: many');
     const refused = await node.ctl('reload');
@@ -69,7 +67,6 @@ describe('a running node whose config file was edited', () => {
     expect(await node.ask('reload')).toEqual(unchanged);
   });
 
-  // i[verify ctl.reload]
   it('is told in words what changed', async () => {
     expect((await node.ctl('reload')).stdout).toBe('no option has changed\n');
     configure('log_level: info', 'tcp: false');

@@ -65,7 +65,6 @@ async function startHelper(env = {}, enter: readonly string[] = []) {
   return { socket, child };
 }
 
-// i[verify helper.on-demand]
 it('the helper answers on the socket that it is handed, and ends when it is idle', async () => {
   const { socket, child } = await startHelper({ SEEDLING_HELPER_IDLE_MS: '500' });
   const exit = once(child, 'exit');
@@ -79,7 +78,6 @@ function startHelperWith(own: string, path: string) {
   return startHelper({}, ['/usr/bin/unshare', '--mount', 'sh', '-c', script, own, path]);
 }
 
-// i[verify helper.fresh]
 it.runIf(canMount)('a running helper makes way for a new one when root has changed the proxy', async () => {
   const defaults = place.directory('default');
   mkdirSync(defaults, { mode: 0o755 });
@@ -108,7 +106,6 @@ function appOfDaemon(perform: Parameters<typeof portOf>[0]) {
   };
 }
 
-// i[verify helper.fresh]
 it.runIf(canMount)('one worker serves the calls of a user, until that user joins a group', async () => {
   const [group, before] = [join(place.path, 'group'), readFileSync('/etc/group', 'utf8')];
   writeFileSync(group, before, { mode: 0o644 });
@@ -119,7 +116,6 @@ it.runIf(canMount)('one worker serves the calls of a user, until that user joins
   expect((await run()).groups).toContain('4242');
 });
 
-// i[verify helper.on-demand]
 it.runIf(isRoot)('an idle worker ends, and the next call starts another', async () => {
   const users = new UserChanges({
     own: () => expect.unreachable('the app is not root’s'),
@@ -151,7 +147,6 @@ it.runIf(isRoot)('a command ends with the killed worker of its user', async () =
   await expect.poll(() => isRunning(Number(readFileSync(join(work, 'pid'), 'utf8')))).toBe(false);
 });
 
-// i[verify helper.user]
 it.runIf(isRoot)(
   'a node that is no root has an app carried out as a third user, with no rights of root',
   async () => {
@@ -180,7 +175,6 @@ it.runIf(isRoot)(
   },
 );
 
-// i[verify daemon.notify]
 it('the node tells the service manager when it answers, that it lives, and when it stops', async () => {
   const listening = `
 import socket, sys
@@ -199,7 +193,6 @@ while True: print(server.recv(256).decode())`;
   await expect.poll(nextLine, { interval: 1 }).toBe('STOPPING=1');
 });
 
-// i[verify ctl.service]
 it.runIf(canMount)('on a machine with the unit, a stopped node is to be started with systemctl', () => {
   const machine = `mount -t tmpfs none /run && mount -t tmpfs none /var/lib && mount -t tmpfs none /usr/local/lib
       mkdir -p /run/systemd/system /usr/local/lib/systemd/system && touch /usr/local/lib/systemd/system/seedlingd.service

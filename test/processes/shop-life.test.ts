@@ -94,7 +94,7 @@ async function openChain() {
   };
 }
 
-// i[verify settings.not-joined] i[verify settings.closed-site] g[verify secret.own-label]
+// g[verify secret.own-label]
 it('the example job opens, replaces and closes a shop', { timeout: 6 * deadlineMs }, async () => {
   const { leader, install, commit, job } = await openChain();
   const nelson = await install('nelson', 'nelson');

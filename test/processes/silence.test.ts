@@ -189,7 +189,6 @@ const seqsIn = (lines: readonly string[]) =>
     .map((line) => JSON.parse(line) as EventLine)
     .flatMap(({ type, seq }) => (type === 'grove.payload-applied' && seq !== 1 ? [seq] : []));
 
-// i[verify ctl.events-resume]
 it.concurrent('events --follow prints every event once, over a stop and a crash of the node', async ({
   place,
   expect,

@@ -54,7 +54,6 @@ if (isRecording)
     const programs = { daemon: unpackReleased(directory), runCtl: releasedCommandLine(directory) };
     writeRecorded({ guide: await commandsOfGuide(), steps: await play(programs, steps) });
   });
-// i[verify ctl.released]
 else
   it("today's programs agree with the release's transcript, but for the listed differences", {
     timeout,

@@ -72,7 +72,7 @@ describe('a value of several lines', () => {
     expect(await ctl(['--data-dir', daemon.dataDir, ...set], { stdin })).toMatchObject({ exitCode: 0 });
   };
 
-  // g[verify param.plain-value] i[verify ctl.param-input]
+  // g[verify param.plain-value]
   it.each<readonly [string, () => Promise<unknown>]>([
     [
       'words of a command, files and standard input',

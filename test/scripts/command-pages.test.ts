@@ -44,7 +44,6 @@ describe('completion in bash', () => {
     expect(completed(...words)).toEqual(expected);
   });
 
-  // i[verify ctl.completion]
   it.each([
     ['as text that the shell does not run', ['revoke', 'cl'], ['clinic-1', 'clinic\\ \\$\\(exit\\ 7\\)']],
     ['after a comma', ['revoke', '--try-on', 'a,clinic-'], ['a,clinic-1']],

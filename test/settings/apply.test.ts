@@ -39,7 +39,6 @@ members:
   clinic-2: {set: {motto: own}}
 `;
 
-// i[verify settings.levels] i[verify settings.secrets] i[verify settings.export]
 it('groups, all levels and secrets are one version, and applying them again publishes nothing', async () => {
   const leader = await startLeader('clinic-2', 'clinic-10');
   leader.write('site.key', 'hunter2\nhunter3\n');
@@ -80,7 +79,6 @@ members:
   expect(await leader.run('grove', 'export', '--seq', '4')).toBe(exported);
 });
 
-// i[verify settings.file-prune]
 it('--prune keeps secrets and their groups, a flat file prunes the grove’s level only, and an empty file nothing', async () => {
   const leader = await startLeader('clinic-2', 'clinic-10');
   leader.write('site.key', 'hunter2');
@@ -102,7 +100,6 @@ it('--prune keeps secrets and their groups, a flat file prunes the grove’s lev
   expect(params.map(({ name }) => name)).toEqual(['port', 'site-key', 'token']);
 });
 
-// i[verify settings.exit-code]
 it('--dry-run --exit-code ends with 5 for a difference, with 0 without one, and with 1 for another version', async () => {
   const leader = await startLeader();
   await leader.apply('motto: warm');
@@ -136,7 +133,6 @@ it('a member previews a file too', async () => {
   expect((await apply('set: {motto: warm}')).stderr).toContain('not the leader');
 });
 
-// i[verify settings.no-echo] i[verify settings.names] i[verify settings.secrets]
 it('a secret of the grove stays one in a .env file, and no password is repeated', async () => {
   const leader = await startLeader();
   await leader.run('grove', 'param', 'set', 'Door-Code', 'old', '--kind', 'password');
@@ -154,7 +150,6 @@ it('a secret of the grove stays one in a .env file, and no password is repeated'
   expect((await leader.apply('EMPTY=', '--prune')).stdout).toContain('- smtp-password (not shown');
 });
 
-// i[verify settings.secrets] i[verify settings.levels]
 it('a file that does not fit the grove or the machine is refused with its line', async () => {
   const leader = await startLeader('clinic-2');
   await leader.run('grove', 'param', 'set', 'door-code', 'old', '--kind', 'password');
@@ -179,7 +174,6 @@ it('a file that does not fit the grove or the machine is refused with its line',
   expect(await leader.seq()).toBe(3);
 });
 
-// i[verify settings.methods]
 it('the node exports and applies a file for the page, and reads no file or variable of its machine', async () => {
   const leader = await startLeader();
   const request = await requestOf(leader);

@@ -14,7 +14,6 @@ async function startLeader() {
   return { leader, apply, plainNames: () => payloadOf(leader).params.map(({ name }) => name) };
 }
 
-// i[verify settings.seal-looks]
 it('a flat file seals and names what looks like a password, unless --secret and --plain decide otherwise', async () => {
   const { leader, apply, plainNames } = await startLeader();
   const file = 'PGPASSWORD=hunter1\nDOOR_CODE=hunter2\nMAP_KEY=for-browsers\nSMTP_PASS=\nDB_HOST=db\n';
@@ -35,7 +34,6 @@ it('a flat file seals and names what looks like a password, unless --secret and 
   expect(plainNames()).toEqual(['db-host', 'map-key']);
 });
 
-// i[verify settings.stand-ins]
 it('ciphertext, a placeholder and a pointer replace no password, and the refusal says what to run', async () => {
   const { leader, apply } = await startLeader();
   await apply("DB_PASSWORD='p{{w}}$x'");
@@ -58,7 +56,6 @@ it('ciphertext, a placeholder and a pointer replace no password, and the refusal
   expect(openedBy(leader)).toEqual(['p{{w}}$x']);
 });
 
-// i[verify ctl.secret-warning]
 it('a request without a kind publishes no password, and one with multiline no private key', async () => {
   const { leader, plainNames } = await startLeader();
   const value = '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n';
@@ -76,7 +73,6 @@ it('a request without a kind publishes no password, and one with multiline no pr
   expect(plainNames()).toEqual(['site-tls', 'wifi-psk']);
 });
 
-// i[verify ctl.new-secret]
 it('in a grove with groups, only a new secret needs its readers named', async () => {
   const { leader } = await startLeader();
   await leader.run('set', 'old', 'hunter1', '--kind=password');
@@ -87,7 +83,6 @@ it('in a grove with groups, only a new secret needs its readers named', async ()
   expect(openedBy(leader)).toEqual(['hunter3', 'hunter2']);
 });
 
-// i[verify ctl.revert-secrets]
 it('a certificate does not go back without its key, but other values do', async () => {
   const { leader } = await startLeader();
   for (const text of ['one', 'two']) {

@@ -3,7 +3,6 @@ import { expect, it } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
 import { expectToFollow, groveOf, type OperatedNode, payloadOf, restarted } from '../daemon/secret-nodes.ts';
 
-// i[verify settings.revert-trial]
 it('a revert to the beginning of a promoted trial names the promotion before anything else', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   const { seq } = await leader.json('set', 'day', 'Monday');
@@ -18,7 +17,6 @@ it('a revert to the beginning of a promoted trial names the promotion before any
   expect(await leader.json('get', 'day')).toMatchObject({ value: 'Tuesday' });
 });
 
-// i[verify ctl.history-sizes]
 it('the history shows a long value by its size, and its lines for one param', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   await leader.run('set', 'banner', 'kia ora\n'.repeat(30));
@@ -29,7 +27,6 @@ it('the history shows a long value by its size, and its lines for one param', as
   expect(await leader.run('history')).not.toContain('kia ora');
 });
 
-// i[verify settings.history-of-param]
 it('the history of a param counts its own changes, and says when older ones exist', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   const set = (name: string, value: string) => leader.request('/grove/params/set', { name, value });

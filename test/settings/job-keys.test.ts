@@ -74,7 +74,6 @@ async function installShop(
       .filter((line) => line !== 'none none');
 }
 
-// i[verify ctl.apply-groups-first] i[verify settings.groups-need-admin]
 it('one commit adds a site to a group, and its changed values are still tried', async () => {
   const [leader, one, two] = (await groveOf('one', 'two')) as Three;
   const [ofOne, ofTwo] = [await installShop(leader, one), await installShop(leader, two)];
@@ -101,7 +100,6 @@ it('one commit adds a site to a group, and its changed values are still tried', 
   expect([ofOne(), ofTwo()].filter((starts) => starts.join().includes('bad'))).toHaveLength(1);
 });
 
-// i[verify ctl.unconfirmed-once]
 it('a run that only leaves a value out again is not blamed for a broken site', async () => {
   const [leader, broken, away] = (await groveOf('broken', 'away')) as Three;
   for (const site of [broken, away]) await installShop(leader, site);
@@ -116,7 +114,6 @@ it('a run that only leaves a value out again is not blamed for a broken site', a
   expect(await apply(file, ...trying)).toMatchObject(ended(0, 'apps fail on broken'));
 });
 
-// i[verify settings.groups-need-admin]
 it("a publish key gives no member a group's secret, also not through the history", async () => {
   const [leader] = (await groveOf('one', 'two', 'three')) as Three;
   const setKey = (value: string) => leader.json('set', 'key', value, '--kind', 'password', '--on', 'web');
@@ -141,7 +138,6 @@ it("a publish key gives no member a group's secret, also not through the history
   expect(await job.apply(again, '--accept=new-reader')).toMatchObject(ended(1, 'has the secret key on web'));
 });
 
-// i[verify settings.groups-need-admin]
 it("a publish key brings a group's secret back for a member that joined the group under another leader", async () => {
   const [leader, one, two] = (await groveOf('one', 'two')) as Three;
   await leader.run('group', 'add', 'web', 'one');

@@ -14,7 +14,6 @@ function valuesOn(node: OperatedNode, on?: string) {
   return Object.fromEntries(values.map((value) => [value.name, isSealed(value) ? null : value.value]));
 }
 
-// i[verify settings.lists] i[verify settings.names]
 it('the samples give the values that their own readers give, and their export changes nothing', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   // The output of python-dotenv, PyYAML's safe_load and Ruby's YAML.safe_load_file.
@@ -34,7 +33,6 @@ it('the samples give the values that their own readers give, and their export ch
   expect(valuesOn(leader).classes).toBe('one\ntwo');
 });
 
-// i[verify settings.flatten]
 it('--flatten names nested values by their paths, seals nested passwords and leaves nulls out', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   const file = [
@@ -66,7 +64,6 @@ it('--flatten names nested values by their paths, seals nested passwords and lea
   );
 });
 
-// i[verify settings.flat-map] i[verify settings.flatten]
 it('an empty name needs no --flatten, which leaves the records of the grove whole', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   expect(await apply(leader, 'proxy:\nextra: {}\nsite_users: [{name: ana}]')).toMatchObject({
@@ -79,7 +76,6 @@ it('an empty name needs no --flatten, which leaves the records of the grove whol
   expect(valuesOn(leader)).toEqual({ 'site-users': '{"name":"ben"}', 'site-zone': 'UTC' });
 });
 
-// i[verify settings.flat-level]
 it('--on sets, seals and prunes on its level only', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   await apply(leader, 'set: {motd: all}\ngroups: {north: {members: [office], set: {old: x}}}');
@@ -102,7 +98,6 @@ it('--on sets, seals and prunes on its level only', async () => {
   ]);
 });
 
-// i[verify settings.empty-required]
 it('an empty value for a required param needs consent, and the leader and the member then name it', async () => {
   const [leader, member] = (await groveOf('clinic')) as [OperatedNode, OperatedNode];
   await apply(leader, 'DB_HOST=db\nNOTE=x');
@@ -125,7 +120,6 @@ it('an empty value for a required param needs consent, and the leader and the me
   expect(await leader.run('status')).not.toContain(warning);
 });
 
-// i[verify text.param-names]
 it('commands and methods take the names that files take', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   await apply(leader, 'kiosk_title: old\nTZ: UTC');

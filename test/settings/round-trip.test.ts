@@ -93,7 +93,6 @@ const ambiguous: Grove = {
 const onlyTried: Grove = { members: [], groups: [], values: [], hasTrial: true };
 const emptyFile = 'set: {}\n';
 
-// i[verify settings.export] i[verify settings.file-prune]
 it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
   'any grove exports a file that --prune applies without a change, and that undoes later changes (seed %i)',
   async (seed) => {

@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest';
 import { parseSettingsFile, writeSettingsFile } from '../../src/settings/index.ts';
 
 describe('the file of grove apply', () => {
-  // i[verify ctl.export]
   it('that grove export writes gives back every value exactly', () => {
     const odd = [
       'no',
@@ -73,7 +72,6 @@ unset:
     });
   });
 
-  // i[verify settings.levels]
   it('takes groups, own values, and values from files and variables', () => {
     const text = `set:
   site-key: {kind: password, file: site.key, for: [007, true]}
@@ -108,7 +106,6 @@ members:
     });
   });
 
-  // i[verify ctl.apply-file]
   it.each([
     ['', 1, 'file', expect.stringMatching(/^is empty: write set:/)],
     ['- greeting', 1, 'file', expect.stringMatching(/^has no names with values/)],
@@ -172,7 +169,6 @@ members:
     else expect(problems).toEqual([{ line, field, problem }]);
   });
 
-  // i[verify ctl.apply-file]
   it('refuses secrets, keys given twice and broken YAML with their lines', () => {
     const secret = parseSettingsFile('set:\n  token:\n    kind: password\n    value: x').problems;
     expect(secret).toMatchObject([{ line: 3, field: 'set.token.kind' }]);
@@ -186,7 +182,6 @@ members:
   });
 });
 
-// i[verify text.yaml-entries]
 it('a file that sets more params than a grove can have is refused with that limit', () => {
   const problems = (count: number) => {
     const lines = Array.from({ length: count }, (_, index) => `  key-${index}: {kind: text, value: v}\n`);
@@ -197,7 +192,6 @@ it('a file that sets more params than a grove can have is refused with that limi
   expect(problems(11_000)).toEqual(['has more than 32768 fields and items: a grove has at most 1024 params']);
 });
 
-// i[verify text.scalars] i[verify text.param-names]
 it('a settings file and a flat map read scalars and names alike', () => {
   const values = '{ntp_server: 010, TZ: true, db.port: 1.10}';
   for (const text of [values, `set: ${values}`])

@@ -22,7 +22,6 @@ async function leaderOf(...labels: string[]) {
 const file = (north: string, entries: string, south = '') =>
   `groups: {north: {members: [${north}]}, south: {members: [${south}]}}\nmembers: {${entries.replaceAll(/\w+/g, '$&: {set: {town: $&}}')}}`;
 
-// i[verify settings.not-joined]
 it('leaves out sites that have not joined, unless their label may be meant for a member', async () => {
   const { leader, apply } = await leaderOf('nelson', 'picton');
   const all = 'nelson, picton, napier';
@@ -59,7 +58,6 @@ it('does not take the number of a site for the beginning of a fingerprint', asyn
   expect(payloadOf(leader).values).toMatchObject([{ on: '1'.repeat(64), value: 'Nelson' }]);
 });
 
-// i[verify settings.table]
 it('publishes the values and groups of a table, and no column of a secret', async () => {
   const { leader, apply } = await leaderOf('nelson', 'picton');
   const path = join(leader.dataDir, 'sites.csv');

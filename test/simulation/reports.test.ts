@@ -96,7 +96,6 @@ describe('the result of a run', () => {
 describe('a trace', () => {
   const { records } = played.world.trace;
 
-  // w[verify view.sequence]
   it('has the state of an actor before the states of the actors that it starts', () => {
     expect(records.find(({ event }) => event === 'state')?.actor).toBe('supervisor');
   });

@@ -5,7 +5,6 @@ import { editLines, linesOf } from '../../src/text/index.ts';
 const isGone = (line: string): boolean => line.startsWith('b ');
 
 describe('the lines of a user’s file', () => {
-  // i[verify text.others-lines]
   it.each([
     ['Latin-1', (text: string) => Buffer.from(text, 'latin1')],
     ['UTF-8 with a mark', (text: string) => Buffer.from(`\ufeff${text}`)],

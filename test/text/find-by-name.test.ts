@@ -14,7 +14,6 @@ function problem(text: string, among = known): string {
 }
 
 describe('a member', () => {
-  // i[verify text.names]
   it.each([
     ['its label', 'Mobile van'],
     ['its label in other letter case, with blanks around it', ' mobile VAN '],
@@ -30,7 +29,6 @@ describe('a member', () => {
     expect(findByName(text, known)).toEqual({ ok: true, value: van });
   });
 
-  // i[verify text.names] i[verify text.fingerprints]
   it('is not guessed when a fingerprint’s beginning fits two: both are named', () => {
     expect(findByName('AB12:ff', known)).toEqual({ ok: true, value: ben });
     expect(findByName('ab12', known)).toMatchObject({ ok: false, isUnclear: true });
@@ -39,7 +37,6 @@ describe('a member', () => {
     );
   });
 
-  // i[verify text.names]
   it('that shares its label with another is asked for by fingerprint', () => {
     const anew = { fingerprint: `77${'22'.repeat(31)}`, label: 'Ana' };
     expect(findByName('Ana', [...known, anew])).toMatchObject({ ok: false, isUnclear: true });
@@ -47,14 +44,12 @@ describe('a member', () => {
     expect(findByName('7722', [...known, anew])).toEqual({ ok: true, value: anew });
   });
 
-  // i[verify text.names]
   it('whose label differs from another’s in letter case only is found by exactly that label', () => {
     const lower = { fingerprint: `77${'22'.repeat(31)}`, label: 'ana' };
     expect(findByName('ana', [...known, lower])).toEqual({ ok: true, value: lower });
     expect(findByName('ANA', [...known, lower])).toMatchObject({ ok: false, isUnclear: true });
   });
 
-  // i[verify text.names]
   it('whose label begins like another’s fingerprint is not mistaken for it', () => {
     const cafe = { fingerprint: `77${'22'.repeat(31)}`, label: '0c11' };
     expect(findByName('0c11', [...known, cafe])).toMatchObject({ ok: false, isUnclear: true });
@@ -62,7 +57,6 @@ describe('a member', () => {
     expect(findByName(van.fingerprint, [impostor, ...known])).toEqual({ ok: true, value: van });
   });
 
-  // i[verify text.names]
   it('is not found by half a label or by three digits, and the refusal names what comes close', () => {
     expect(findByName('van', known)).toMatchObject({ ok: false, isUnclear: false });
     expect(problem('van')).toContain('there is Mobile van (0c11111111111111…)');

@@ -5,7 +5,6 @@ import { fingerprintProblem, plainFingerprint, plainLabel } from '../../src/text
 const ana = 'ab12'.repeat(16);
 
 describe('a fingerprint', () => {
-  // i[verify text.fingerprints]
   it.each([
     ana.toUpperCase(),
     ana.replace(/(..)(?=.)/g, '$1:'),
@@ -18,14 +17,12 @@ describe('a fingerprint', () => {
     expect(fingerprintProblem(copied)).toBeNull();
   });
 
-  // i[verify text.fingerprints]
   it('an incomplete fingerprint is refused where a whole one is needed, with its number of digits', () => {
     expect(fingerprintProblem(ana.slice(2))).toContain('this has 62');
     expect(fingerprintProblem('Ana')).toContain('64 hex digits');
   });
 });
 
-// i[verify text.labels]
 it('a decomposed label from a Mac is composed, and trimmed', () => {
   expect(plainLabel(' Bu\u0308ro ')).toBe('B\u00fcro');
 });

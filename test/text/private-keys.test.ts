@@ -15,7 +15,6 @@ const encrypted = String(
 );
 const putty = 'PuTTY-User-Key-File-2: ssh-rsa\r\nEncryption: none\r\n';
 
-// i[verify sources.keys]
 it.each([
   ['PEM', pem],
   ['an encrypted PEM', encrypted],

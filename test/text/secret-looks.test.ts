@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import { secretIn } from '../../src/text/index.ts';
 
 describe('a param', () => {
-  // w[verify view.secrets]
   it.each([
     ['smtp-password', 'hunter2', 'a secret, by its name smtp-password'],
     ['dbPassword', 'x', 'a secret, by its name dbPassword'],

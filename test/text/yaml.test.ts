@@ -6,7 +6,6 @@ const problemOf = (text: string): string => describeProblems(new YamlFile(text, 
 const readValue = (text: string): unknown => new YamlValues(new YamlFile(text, 1_000)).value;
 
 describe('a file in YAML', () => {
-  // i[verify text.yaml] i[verify text.yaml-braces]
   it.each([
     ['a: !Attention the office', 'a.yaml:1:4: file has a text that begins with !, which YAML takes for'],
     ['a: [find, !, -name]', 'a.yaml:1:11: file has a text that begins with !'],
@@ -42,7 +41,6 @@ describe('a file in YAML', () => {
     expect(problem).not.toContain('\n');
   });
 
-  // i[verify text.yaml-comment]
   it.each([
     ['a: Room #5', '1:9', 'Room #5', 'is read as "Room" and a comment'],
     ['a:\n  - one\n  - #general', '3:5', '#general', 'is read as empty and a comment'],
@@ -55,7 +53,6 @@ describe('a file in YAML', () => {
     );
   });
 
-  // i[verify text.yaml-quotes]
   it('is read with a warning where a word processor made its quotes curly', () => {
     const { warnings } = new YamlFile('a: “kia ora”\nb: "“kia ora”"\nc: she said “kia ora”\n', 1_000);
     expect(describeProblems(warnings, 'a.yaml')).toBe(
@@ -67,7 +64,6 @@ describe('a file in YAML', () => {
     expect(new YamlFile(`a: “${'a'.repeat(9_000_000)}`, 1_000).warnings).toEqual([]);
   });
 
-  // i[verify text.empty-fields]
   it('is read with a warning where ~ may mean the home directory', () => {
     const { warnings } = new YamlFile('a: ~\nb: ~/x\nc:\nd: null\ne: "~"\n', 1_000);
     expect(describeProblems(warnings, 'a.yaml')).toMatch(
@@ -75,14 +71,12 @@ describe('a file in YAML', () => {
     );
   });
 
-  // i[verify text.yaml-comment]
   it('may have comments: after values other than text, in quotes, and with a blank after the #', () => {
     const text =
       '#!/x\na: Room # 5\nb: "Room #5"\nc: 5 #five\nd: #list\n  - x\ne: x ## y\nf: |\n  Room #5\ng: C#\n';
     expect(new YamlFile(text, 1_000).warnings).toEqual([]);
   });
 
-  // i[verify text.yaml]
   it('may end in ---, begin with a byte order mark, and be fenced as in a chat', () => {
     expect(readValue('\ufeffa: b\n---\n')).toEqual({ a: 'b' });
     expect(readValue('---\na: b\n...\n')).toEqual({ a: 'b' });
@@ -112,7 +106,6 @@ describe('a long file', () => {
   const problems = (text: string) => describeProblems(new YamlFile(text, 2 ** 20).problems, 'a.yaml');
   const fields = (count: number) => Array.from({ length: count }, (_, index) => `k${index}: v`);
 
-  // i[verify text.yaml-entries]
   it.each([
     ['fields', fields(65_000).join('\n'), '16384 fields and items'],
     ['fields between braces', `{${fields(20_000).join(', ')}}`, '16384 fields and items'],

@@ -19,7 +19,7 @@ export function checkGuarantees(tree: Tree): readonly Finding[] {
       name: text.replace(/^[`"]|[`"]$/g, ''),
       path: posix.join('docs', target),
     }));
-    const rules = links.filter(({ name }) => /^[gitw]\[/.test(name));
+    const rules = links.filter(({ name }) => /^[git]\[/.test(name));
     const named = links.filter(({ path }) => path.startsWith(`${checks}/`));
     const tests = links.filter(({ path }) => path.startsWith('test/'));
     return [

@@ -4,7 +4,6 @@ import { CtlError, exitCodes } from '../exit.ts';
 
 export type OnPlan = (plan: Required<SettingsPlan>) => void;
 
-// i[impl settings.closed-site]
 /** Such a file fails in several ways: nobody can try it, its trial is aborted, or an app lacks a value. Each gets the advice. */
 export async function advisingOnClosedSites(apply: (onPlan: OnPlan) => Promise<void>): Promise<void> {
   const last: { advice?: ReturnType<typeof closingAdvice> } = {};

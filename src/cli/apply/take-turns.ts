@@ -8,7 +8,6 @@ import { watchTrial } from '../rollouts/rollout-watch.ts';
 /** The most attempts of one `apply`. Each concurrent change or trial that comes first costs an attempt. */
 const turnsMax = 16;
 
-// i[impl ctl.apply-turns]
 /** `attempt` reads the version in force, plans the file against it, and sends the request. */
 export async function inTurn<Result>(
   context: CommandContext,
@@ -53,7 +52,6 @@ async function awaitTurn(
   if (trial.state !== 'promoted' && (isOfFile || trial.state !== 'aborted')) throw failure ?? refusal;
 }
 
-// i[impl ctl.green-is-published]
 /** Exit code 6 belongs to the command that began the trial. This command fails instead, because its values are unpublished. */
 function notPublished({ id }: TrialAnswer, waiting: CtlError): CtlError {
   const message = `nothing was published of the file's new values: ${waiting.message}. Run this again after that, when \`seedling-ctl trial\` shows that trial ${id} has ended`;

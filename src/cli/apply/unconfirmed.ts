@@ -14,7 +14,6 @@ import { askAbsent } from './absent-members.ts';
 
 type Answer = Pick<PublishedAnswer, 'left_out'> & { readonly changes: readonly unknown[] };
 
-// i[impl ctl.unconfirmed-once]
 /** The values that `--wait` judges if nothing was published: none if the trial leaves out the file's other changes. The values of absent members never count. */
 export async function awaitedValues(
   context: CommandContext,

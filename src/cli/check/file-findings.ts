@@ -30,7 +30,6 @@ export function checkGrove(
   return checked;
 }
 
-// i[impl check.file]
 /** Without all definitions it is unknown which values the apps follow. */
 export function findingsOfFile(grove: FileGrove, hasAllDefinitions: boolean): Remarks {
   const conflict = levelsProblem(grove.payload);
@@ -126,7 +125,6 @@ function mayHaveValue(
   return levelsOf(name).some((level) => mayBeOwn(level) || (tokenGroups.has(level) && canJoin(level)));
 }
 
-// i[impl check.empty-group]
 /** `site` beside `sites`. One other letter, as in `site-a` and `site-b`, is how groups are told apart. */
 function misspeltGroups({ payload: { groups = [] }, standIns }: FileGrove): readonly Finding[] {
   const letters = (name: string) => [...name.toLowerCase().replaceAll(/\d/g, '')];

@@ -44,7 +44,6 @@ export function memberCalled(label: string): Member {
   return { fp: isFingerprint(label) ? label : sha256Hex(utf8Bytes(label.toLowerCase())), label };
 }
 
-// i[impl check.file]
 /** `definitions`: the values of the file that are definitions, which need no signature here. */
 export function groveOfFile(
   io: CtlIo,

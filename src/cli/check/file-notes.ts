@@ -15,7 +15,6 @@ const jinjaVariable = /\{\{[^{}]{1,200}\}\}/;
 /** Salt, tag and average padding of a sealed value, in base64. */
 const sealBytes = 112;
 
-// i[impl check.notes]
 export function notesOfFile(payload: Payload): readonly string[] {
   return [
     ...sizeNotes(payload),

@@ -96,7 +96,6 @@ export class Definitions {
     return parsed.definition;
   }
 
-  // i[impl sources.match]
   /** A changed source is a note, as a changed definition is: a pull request is checked before it is signed. */
   async #checkSources(path: string, definition: AppDefinition): Promise<void> {
     if (this.#hashed.has(path)) return;
@@ -132,7 +131,6 @@ export class Definitions {
     return signed.ok && parsed.ok ? { ...signed.value, definition: parsed.definition } : null;
   }
 
-  // i[impl check.templates]
   #readTemplate(path: string, directory: string): void {
     const note = (text: string) => {
       this.notes.add(text);

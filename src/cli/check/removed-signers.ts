@@ -4,7 +4,6 @@ import type { Finding } from '../../deploy/apps/rules/index.ts';
 import { appOfParam, appValues, listsKey, type Payload, readSignedApp } from '../../protocol/index.ts';
 import type { CtlIo } from '../context.ts';
 
-// i[impl signers.removed]
 /** `signers`: by value, for the definitions that were read without their signatures. */
 export function removedSigners(
   payload: Payload,

@@ -16,7 +16,6 @@ export type SiteFile = {
   readonly detail: string | null;
 };
 
-// i[impl check.on]
 export function filesOfSite(
   grove: FileGrove,
   typed: string,

@@ -14,7 +14,6 @@ export interface Remarks {
   readonly notes: readonly string[];
 }
 
-// i[impl check.unfollowed]
 /** `known`: the other findings, which may name the same mistake from the side of the app. */
 export function unfollowedValues(grove: FileGrove, known: readonly Finding[]): Remarks {
   const { payload } = grove;

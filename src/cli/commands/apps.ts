@@ -53,7 +53,6 @@ export function addAppsCommands(program: CtlCommand, run: Run): void {
     .command('apps')
     .description('deploy apps to members, or define and run them on this machine')
     .examples('deploy shop.yaml --on sites');
-  // i[impl ctl.overview]
   addFleetCommands(apps.commandsGroup('For the fleet:'), run);
   addMachineCommands(apps.commandsGroup('For this machine:'), run);
   apps.commandsGroup('Help:').helpCommand(true);
@@ -173,7 +172,6 @@ async function createApp(
 
 type Wanted = { readonly [field: string]: Json };
 
-// i[impl ctl.app-file]
 async function fromFile(
   io: CommandContext['io'],
   path: string,
@@ -270,7 +268,6 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
   ]);
   if (app.params.length > 0) {
     output.line();
-    // i[impl app.runs-with]
     const differs = app.params.some(({ runs_with }) => runs_with !== undefined);
     const rows = app.params.map((param) => [
       param.name,

@@ -67,7 +67,6 @@ interface Source {
   readonly doubts: readonly string[];
 }
 
-// i[impl ctl.app-apply]
 /** Every file is read and checked before anything is sent; a file that the node refuses keeps no other from being applied. */
 async function applyApps(
   context: CommandContext,
@@ -227,7 +226,6 @@ async function logs({ request, output }: CommandContext, name: string): Promise<
   showNotes(output, await fleetLogAdvice(request, name, 1));
 }
 
-// i[impl ctl.fleet-logs]
 /** Empty unless other members report the app, which only the leader knows. `ownCount` is 1 if this node has the app too. */
 async function fleetLogAdvice(
   request: CommandContext['request'],
@@ -241,7 +239,6 @@ async function fleetLogAdvice(
 
 type ShownOperation = AnswerOf<'/apps/show'>['operations'][number];
 
-// i[impl app.checks-shown]
 /** How a run ended and what it printed, line by line, and then the same of each of its checks. */
 export function showOperation(output: Output, operation: ShownOperation): void {
   const {

@@ -26,7 +26,6 @@ export function addDiagnoseCommand(parent: CtlCommand, run: Run): void {
   diagnosing.action(run(diagnose));
 }
 
-// i[impl ctl.diagnose]
 async function diagnose(
   context: CommandContext,
   app: string | undefined,
@@ -45,7 +44,6 @@ async function diagnose(
   if (failure !== null) throw refusal(failure);
 }
 
-// i[impl ctl.diagnose-group]
 async function diagnoseGroup(
   context: CommandContext,
   app: string | undefined,

@@ -24,7 +24,6 @@ export function addDoctorCommand(program: CtlCommand, run: Run): void {
     .action(run(doctor));
 }
 
-// i[impl ctl.doctor]
 async function doctor(context: CommandContext): Promise<void> {
   const { options, io, output } = context;
   if (options.host !== undefined)

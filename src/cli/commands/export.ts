@@ -18,7 +18,6 @@ export function addExportCommand(grove: CtlCommand, run: Run): void {
     .action(run(exportFile));
 }
 
-// i[impl ctl.export]
 async function exportFile(
   { request, output, io }: CommandContext,
   { seq }: { readonly seq?: VersionName },

@@ -52,7 +52,6 @@ function addGroupOptions(command: CtlCommand): CtlCommand {
   );
 }
 
-// i[impl ctl.groups]
 async function list({ request, output }: CommandContext): Promise<void> {
   const groups = await request('/grove/groups');
   if (shownAsJson(output, groups)) return;

@@ -23,7 +23,6 @@ export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
   ];
 }
 
-// i[impl nat.dialled]
 const neverDialled = 'nobody has ever dialled this node since it started: it may be behind NAT';
 
 function roomText(room: { bytes_left: number; bytes_max: number; members_left: number }): string {
@@ -31,7 +30,6 @@ function roomText(room: { bytes_left: number; bytes_max: number; members_left: n
   return `${bytes_left} of ${bytes_max} bytes left, enough for ${count(members_left, 'more member')}`;
 }
 
-// i[impl ctl.advice]
 /** What needs attention, and below it what is worth doing while nothing is wrong. */
 export function showProblems(output: Output, status: GroveStatusAnswer): void {
   const { problems } = status;

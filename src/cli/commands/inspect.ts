@@ -16,7 +16,6 @@ export function addInspectCommand(program: CtlCommand, run: Run): void {
     .action(run(inspect));
 }
 
-// w[impl ctl.inspect]
 async function inspect({ options, io, output }: CommandContext): Promise<void> {
   if (options.host !== undefined) {
     throw usageError(

@@ -50,7 +50,6 @@ async function list({ request, output }: CommandContext): Promise<void> {
   const keys = await request('/keys/list');
   if (shownAsJson(output, keys)) return;
   const ifRoles = (cell: string) => (keys.some(({ role }) => role !== 'admin') ? [cell] : []);
-  // i[impl ctl.tables]
   const rows = keys.map(({ fingerprint, label, role, source }) => [
     label,
     short(fingerprint),

@@ -33,7 +33,6 @@ interface DescribedMachine {
   readonly about: string;
 }
 
-// w[impl ctl.machines]
 async function machines(
   { output, io }: CommandContext,
   name: string | undefined,

@@ -26,7 +26,6 @@ interface PageOptions {
 /** An open page asks within this time why its feed has ended, and so learns that its key was revoked. */
 const lastWordsMs = 3_000;
 
-// w[impl ctl.page]
 async function page(context: CommandContext, { port = 0 }: PageOptions): Promise<void> {
   const { io, output } = context;
   let end: (failure: Error | null) => void = () => {};

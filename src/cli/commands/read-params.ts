@@ -14,7 +14,6 @@ export interface LevelOption {
   readonly on?: string;
 }
 
-// i[impl ctl.levels]
 export async function listParams(
   context: CommandContext,
   { on, all }: LevelOption & { readonly all?: true },
@@ -24,7 +23,6 @@ export async function listParams(
   const known = await request('/grove/params', { on });
   if (shownAsJson(output, known)) return;
   const others = on === undefined ? ((await allValues(request)) ?? known).length - known.length : 0;
-  // i[impl ctl.followers]
   const ifCounted = (cell: string) => (known.some(({ followers }) => followers !== undefined) ? [cell] : []);
   const ifLevels = (cell: string) =>
     on !== undefined || others > 0 || !known.every(isOfGrove) ? [cell] : [];
@@ -108,7 +106,6 @@ function readersEnding({ for_all, reader_labels }: ValueAnswer): string {
   return reader_labels === undefined ? '' : `: ${labelList(reader_labels)}`;
 }
 
-// i[impl ctl.param-get]
 export async function getParam(
   { request, output, io }: CommandContext,
   name: string,

@@ -80,7 +80,6 @@ async function fingerprintOf(request: CommandContext['request'], member: string)
   return found.value.fingerprint;
 }
 
-// i[impl ctl.recovery-key]
 async function createRecoveryKey(
   context: CommandContext,
   file: string,

@@ -32,7 +32,6 @@ export function addRollbackCommand(apps: CtlCommand, run: Run): void {
   addGoingBackOptions(command).examples('shop', 'shop --to 14 --on sites').action(run(rollBack));
 }
 
-// i[impl release.rollback]
 async function rollBack(context: CommandContext, app: string, options: RollbackOptions): Promise<void> {
   const { to, on, onAll } = options;
   const answer = await goBack(context, options, (publishing) =>

@@ -44,7 +44,6 @@ async function ping({ request, output }: CommandContext): Promise<void> {
   output.line('the node answers');
 }
 
-// i[impl ctl.result-last]
 /** The sentences about the grove come last, next to the prompt. */
 async function status(context: CommandContext): Promise<void> {
   const { request, output } = context;
@@ -66,7 +65,6 @@ async function status(context: CommandContext): Promise<void> {
   showSentences(output, rollout, 'last');
 }
 
-// i[impl ctl.reload]
 async function reload({ request, output }: CommandContext): Promise<void> {
   const answer = await request('/server/reload');
   if (shownAsJson(output, answer)) return;

@@ -30,7 +30,6 @@ export async function readDefinition({ io }: CommandContext, file: string): Prom
   return anchorTemplates(text, file === '-' ? resolve() : dirname(resolve(file)));
 }
 
-// i[impl ctl.system-app]
 /** Asks the node first, because one that needs no helper takes the definition as it is. `file` is where the text is from. */
 export async function applyDefinition(
   context: CommandContext,
@@ -98,7 +97,6 @@ function isRootHere({ options }: CommandContext): boolean {
   return options.host === undefined && process.getuid?.() === 0;
 }
 
-// i[impl ctl.system-diff]
 /** The helper tells the node only whether a file differs, so root compares the lines here. */
 export async function diffOf(context: CommandContext, app: string): Promise<AnswerOf<'/apps/diff'>> {
   const answer = await context.request('/apps/diff', { app });

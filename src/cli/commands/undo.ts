@@ -26,7 +26,6 @@ function addUndoCommand(parent: CtlCommand, run: Run): void {
   addGoingBackOptions(undo.examples('--wait', '19 --dry-run')).action(run(undoVersion));
 }
 
-// i[impl ctl.working-line]
 function advisingRollback<Version>(parse: (text: string) => Version): (text: string) => Version {
   return (text) => {
     try {
@@ -136,7 +135,6 @@ function showPromotionFirst(output: Output, answer: AnswerOf<'/grove/revert'>): 
   return { ...answer, notes: notes.slice(1) };
 }
 
-// i[impl ctl.revert-secrets]
 /** A certificate that goes back without its key breaks a site, so every secret that stays is named. */
 function showSecretsLeft(output: Output, answer: AnswerOf<'/grove/revert'>, version: VersionName): void {
   const [changed = [], restored = [], unreadable = []] = [

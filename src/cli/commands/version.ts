@@ -14,7 +14,6 @@ export function addVersionCommand(program: CtlCommand, run: Run): void {
     .action(run(version));
 }
 
-// i[impl ctl.version]
 async function version({ request, output }: CommandContext): Promise<void> {
   const node = await request('/server/status').catch((error: unknown) => {
     if (!(error instanceof OperatorError)) throw error;

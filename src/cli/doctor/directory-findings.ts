@@ -49,7 +49,6 @@ function diskFindings(directory: string): readonly Finding[] {
       bad('disk', message, 'stop the node, move the directory to a local disk, and start it there', 'stop'),
     );
   }
-  // i[impl ctl.doctor-memory]
   if (memory !== null) {
     const message = `${directory} is in memory (${memory}): at a reboot the node loses its key and its grove`;
     findings.push(
@@ -88,7 +87,6 @@ function rightsFindings(directory: string, stats: Stats): readonly Finding[] {
   return [good('rights', `only ${user} can read its keys and its database${shared}`)];
 }
 
-// i[impl ctl.doctor-rights]
 /**
  * The entry whose owner runs the node: usually the directory. A container's volume belongs to root, and the node gets in through a
  * group. There the private files tell the user, and advice that favours the directory's owner would lock the node out.

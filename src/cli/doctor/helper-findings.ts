@@ -4,7 +4,6 @@ import { problemOf } from '../../protocol/index.ts';
 import { accessFailure, bad, type Finding, good } from './finding.ts';
 import type { NodeAnswers } from './node-findings.ts';
 
-// i[impl helper.silent]
 /** Empty for a node without a helper, for one that has the problem already, and for a user who may not open the socket. */
 export async function helperFindings({ status }: NodeAnswers): Promise<readonly Finding[]> {
   const { helper } = status;

@@ -70,7 +70,6 @@ function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
   return [ports, ...ofAddresses];
 }
 
-// i[impl nat.dialled]
 /** A node behind NAT that has a link is in order. Without a link, the problem `no-links` names the ways out. */
 function addressFindings({ addresses, grove }: NodeAnswers['status']): readonly Finding[] {
   if (addresses.length === 0) return [];

@@ -7,7 +7,6 @@ const pathsMax = 5;
 const next =
   'have the MTU of the tunnel or router corrected; until then keep net.ipv4.tcp_mtu_probing=1 on both machines, as the package sets it';
 
-// i[impl ctl.doctor-paths]
 export async function pathFindings({ status, peers }: NodeAnswers): Promise<readonly Finding[]> {
   const noticed = status.narrow_paths ?? [];
   // A link over QUIC carries long packets.

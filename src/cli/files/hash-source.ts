@@ -51,7 +51,6 @@ const headBytes = 256;
 /** Signals and the connection to a node are served after so many blocks. */
 const turnBlocksMax = 64;
 
-// i[impl sources.signed]
 /** Null when the source is absent, or refused as a whole. */
 export async function hashSource(
   definitionPath: string,
@@ -107,7 +106,6 @@ function findBelow(directory: string, path: string): string | null {
   return found;
 }
 
-// i[impl sources.signed]
 function exclusionOf(definitionPath: string, { path, render }: SourceUse): (path: string) => boolean {
   const isExcluded = pathMatcher(render?.exclude);
   if (!isProjectSource(path)) return isExcluded;

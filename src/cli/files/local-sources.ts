@@ -73,7 +73,6 @@ export async function readLocalSources(
         isSignedOnly || refusals.push(`${file}: the source ${path} is refused: ${reason}`),
     });
     const signedPin = signed && pinnedSource(signed, path);
-    // i[impl sources.pinned]
     const here = isSignedOnly && found?.pin.sha256 !== signedPin?.sha256 ? null : found;
     if (needsPins && here === null && signedPin === null && refusals.length === refusedBefore)
       refusals.push(`${file}: the source ${path} does not exist: put it beside the definition`);
@@ -103,7 +102,6 @@ function keyGuard(file: string, sources: readonly LocalSource[]) {
   return lines.length === 0 ? null : guarded('private-key', { lines: [...lines, advice].join('\n') }).reason;
 }
 
-// i[impl sources.keys]
 /** The full paths of the files with a private key that were not signed as they are. */
 export function unsignedKeys({ here, signedFiles }: LocalSource): readonly string[] {
   if (here === null || here.keys.size === 0) return [];
@@ -126,7 +124,6 @@ export function withSignedPins(
   });
 }
 
-// i[impl sources.match]
 /** Some lines for each source that is here and differs from its signature. */
 export function changedSources(file: string, sources: readonly SignedSource[]): readonly string[] {
   return sources.flatMap(({ path, here, pin, signedFiles }) => {

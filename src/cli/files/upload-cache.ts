@@ -25,7 +25,6 @@ const freeBytesMin = 2 ** 30;
 /** The most disk space that a file needs beyond its content. */
 const fileOverheadBytes = 4_096;
 
-// i[impl sources.cache]
 export class UploadCache {
   /** The source as it was last uploaded. */
   readonly last: { readonly pin: ObjectRef; readonly manifest: Manifest } | null;

@@ -23,7 +23,6 @@ export interface OutgoingObject extends ObjectRef {
   readonly packed?: PackedForm;
 }
 
-// i[impl sources.packed]
 export class UploadPacker {
   /** The hashes of completely sent objects. If the leader still asks for such an object, it lacks a base of the delta. */
   readonly delivered = new Set<string>();

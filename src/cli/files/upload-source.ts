@@ -23,7 +23,6 @@ const fruitlessRoundsMax = 8;
 
 type Asking = Pick<CommandContext, 'request' | 'reconnect' | 'io'>;
 
-// i[impl sources.upload]
 /** Resolves with the bytes that were sent, counted before packing. `name` identifies the source across its releases. */
 export async function uploadSource(
   context: Asking,

@@ -23,7 +23,6 @@ const leadingHash = /^[0-9a-f]{7,64}(?= |$)/;
 const dateLike = /^\d{8,}(?: |$)/;
 const uncommittedMark = ' (with uncommitted changes)';
 
-// i[impl deploy.message]
 /** Undefined without git or a repository. Any other failure of git is a note, because a release needs no message. */
 export function commitMessage({ io, output }: CommandContext, files: ReleaseFiles): string | undefined {
   try {
@@ -38,7 +37,6 @@ export function commitMessage({ io, output }: CommandContext, files: ReleaseFile
   }
 }
 
-// i[impl deploy.stale]
 /** Whether HEAD has the release in the signed `file`, or by its commits. Undefined where git cannot tell. */
 export function hasRelease(
   { io, output }: CommandContext,

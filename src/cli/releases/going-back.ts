@@ -20,7 +20,6 @@ type Publishing = Awaited<ReturnType<typeof publishParams>> & { readonly dry_run
 /** The leader waits 20 seconds in each, so they last an hour. */
 const fetchTriesMax = 180;
 
-// i[impl sources.fetched-back]
 export async function goBack<Answer>(
   context: CommandContext,
   options: GoingBackOptions,

@@ -22,7 +22,6 @@ export interface Awaited {
   readonly trial_status?: TrialAnswer;
 }
 
-// i[impl deploy.diagnosis]
 /** One failure comes last, with the program's error: the first of `app` on a member that `error` blames. */
 export async function explainFailures(
   context: CommandContext,
@@ -57,7 +56,6 @@ export async function explainFailures(
   showFailure(shown, failure, told);
 }
 
-// i[impl ctl.wait-error]
 /** For a wait that has printed its failures already. Returns the error of one of those members, which it leaves out if that is `shownError`. */
 export async function noteProgramError(
   context: CommandContext,

@@ -2,7 +2,6 @@
 import type { SharedFailure } from '../../deploy/rollouts/methods/results.ts';
 import { type Output, safeSentence } from '../output.ts';
 
-// i[impl ctl.failures]
 export function showFailure(
   { line, style, defersFailures }: Output,
   failure: SharedFailure,

@@ -3,7 +3,6 @@ import { throwUncaught } from '../../../actors/index.ts';
 import type { NodeLog } from '../../ports/index.ts';
 import { systemClock } from '../system-ports.ts';
 
-// i[impl library.callbacks]
 /** Wraps a callback of the host program: its error becomes the program's uncaught exception, and does not reach the node's step. */
 export function apart<Given extends unknown[]>(callback: (...given: Given) => void) {
   return (...given: Given): void => {

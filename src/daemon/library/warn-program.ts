@@ -4,7 +4,6 @@ import type { NodeLog } from '../../ports/index.ts';
 
 export type WarnProgram = (message: string, fields?: object) => void;
 
-// i[impl library.warnings]
 /** Writes to `log`. Where the program has `given` no log that takes warnings, Node prints the message and the field `detail` on stderr. */
 export function programWarner(
   given: { readonly dataDir: string; readonly log?: NodeLog | undefined },

@@ -5,7 +5,6 @@
 // The fake timers of a program's tests replace the global `setImmediate`, and not this binding.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-// i[impl library.yields]
 /**
  * `call` as a function that settles only after a turn of the event loop. The node itself uses `call`, so an operator's request has no
  * further pause between its steps.

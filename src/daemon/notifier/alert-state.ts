@@ -106,7 +106,6 @@ export class AlertState {
     };
   }
 
-  // i[impl notify.remembers]
   /** Null while the database cannot be read, which is a problem of `status`. Empty notes would repeat every alarm. */
   #load(): NotifierNotes | null {
     const { store, system } = this.#parts;
@@ -121,7 +120,6 @@ export class AlertState {
     );
   }
 
-  // i[impl notify.aborted]
   /** Reads the event log, because a trial can begin and end between two looks, or just before a restart. */
   #readAborts(since: string): void {
     const { events } = this.#parts.system;

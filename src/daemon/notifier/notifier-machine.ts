@@ -34,7 +34,6 @@ const lookMsMax = 25_000;
 const pauseMsMax = 5 * 60_000;
 const postTimeoutMs = 10_000;
 
-// i[impl notify.pace]
 /** A pause ends between two looks, so the retries come one, two, four … looks apart. */
 export function notifierDelays(graceMs: number) {
   const look = Math.max(lookMsMin, Math.min(lookMsMax, graceMs / 2));
@@ -79,7 +78,6 @@ export const notifierMachine = setup({
       on: { 'post.accepted': 'idle', 'post.failed': 'failed' },
       after: { postTimeout: 'failed' },
     },
-    // i[impl notify.retry]
     failed: {
       entry: ['countFailure', { type: 'logFailure', params: ({ context }) => context }],
       // News that has ended meanwhile is not told, and then no delivery is failing.

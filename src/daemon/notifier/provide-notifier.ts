@@ -65,7 +65,6 @@ export function provideNotifier(
   });
 }
 
-// i[impl notify.failing]
 export function notifierProblems(
   notifier: ActorRefFrom<typeof notifierMachine> | undefined,
 ): readonly Problem[] {

@@ -4,7 +4,6 @@ import type { Problem } from '../../operator/index.ts';
 import type { NodeLog } from '../../ports/index.ts';
 import { problemOf } from '../../protocol/index.ts';
 
-// i[impl daemon.network-disk]
 /** A problem until the next start, because the directory of a running node stays where it is. */
 export function networkDiskProblems(dataDir: string, log: NodeLog): readonly Problem[] {
   let network: string | null;

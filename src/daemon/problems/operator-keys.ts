@@ -14,7 +14,6 @@ export function keysProblems(keys: AuthorisedKeys, revoked: readonly RevokedKey[
   ];
 }
 
-// i[impl restore.keys]
 function unconfirmed(keys: AuthorisedKeys): readonly Problem[] {
   const labels = keys.unconfirmed().map(({ label }) => label);
   return labels.length === 0 ? [] : [problemOf('keys-unconfirmed', labels)];

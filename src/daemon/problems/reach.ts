@@ -23,7 +23,6 @@ import type { ControlSources } from '../control/control-sources.ts';
 /** After a link came up, the two nodes exchange addresses and try each other's peers within this time. */
 const settledMs = 10_000;
 
-// i[impl nat.dialled]
 /** Since the start of this node. */
 export function wasDialled(parts: Pick<ControlSources, 'system'>): boolean {
   const dialLoop = parts.system.supervisor.getSnapshot().children.dialLoop?.getSnapshot();
@@ -45,14 +44,12 @@ export function reachOf(row: BookRow | undefined): Pick<PeerStatus, 'reached_at'
   return isBehindNat(row) && !lacksLinkCount ? { behind_nat: true } : {};
 }
 
-// i[impl nat.ways-out]
 export function noLinks(parts: Pick<ControlSources, 'system'>): Problem {
   const rows = Object.values(knownAddresses(parts));
   // A member that has answered before is off, and NAT is not the cause.
   return problemOf('no-links', { mayBeNat: !wasDialled(parts) && !rows.some(hasAnswered) });
 }
 
-// i[impl nat.single-hub]
 export function singleHubAdvice(parts: ControlSources, { members }: Payload): readonly Advice[] {
   const fingerprint = members.length < 3 ? null : singleHub(parts);
   const hub = members.find(({ fp }) => fp === fingerprint);

@@ -14,7 +14,6 @@ interface Listener {
   readonly address: Address;
 }
 
-// i[impl daemon.check]
 /** Words for the operator; null when nothing is wrong. */
 export async function startProblem({
   listen,

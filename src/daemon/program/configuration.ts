@@ -170,7 +170,6 @@ export function daemonCommand(): Command {
     .allowExcessArguments(false);
 }
 
-// i[impl daemon.config-file]
 function readFile(
   named: string | undefined,
   dataDir: string,
@@ -260,7 +259,6 @@ function nonEmpty(value: string | undefined): string | undefined {
   return value?.replace(/\r$/, '') || undefined;
 }
 
-// w[impl page.configuration]
 /** The options of the page and of the server for metrics, where switched on. `home` reads `~` in a path. A mistake is returned as words for the operator. */
 function inspectorOf(
   settings: GivenSettings,

@@ -18,7 +18,6 @@ interface LogEntry {
   readonly [field: string]: unknown;
 }
 
-// i[impl daemon.log-journal]
 /** Turns a JSON line of the log into one line for the journal, which adds the time itself. */
 export function journalLine(json: string, { keepsJson }: { readonly keepsJson: boolean }): string {
   const { level, time: _time, msg = '', summary, ...fields } = JSON.parse(json) as LogEntry;

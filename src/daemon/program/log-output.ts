@@ -28,7 +28,6 @@ interface Piece {
   readonly lines: number;
 }
 
-// i[impl daemon.log-lost]
 /** `format` makes the written text of each line. */
 export function logOutput(
   standard: number,

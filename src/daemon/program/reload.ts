@@ -31,7 +31,6 @@ export class ConfigurationReload {
     this.#inForce = settingsOf(options.configuration);
   }
 
-  // i[impl daemon.reload]
   /** A mistake in any source changes nothing. */
   async run(node: ReloadableNode): Promise<MethodOutcome> {
     if (this.#isUnderWay)

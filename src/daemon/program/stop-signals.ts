@@ -5,12 +5,10 @@ export interface StopSignals {
   become(stop: () => void): Promise<void>;
 }
 
-// i[impl daemon.stop]
 /** Before the node starts, a signal ends the process at once, because no file is open or written yet. */
 export function hearStops(): StopSignals {
   let stop = (): void => process.exit(0);
   for (const name of ['SIGTERM', 'SIGINT']) process.on(name, () => stop());
-  // i[impl daemon.hangup]
   const ignoresHangup = process.env.SEEDLING_HANGUP === 'ignored';
   // Programs that the node starts find out for themselves.
   delete process.env.SEEDLING_HANGUP;

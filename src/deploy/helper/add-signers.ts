@@ -8,7 +8,6 @@ import { ownUsers } from './accounts.ts';
 import { makePublicDirectory } from './install-app.ts';
 import { pathProblem } from './trusted-paths.ts';
 
-// i[impl signing.trust]
 /**
  * A list with a higher serial number replaces the file, so that a retired key goes. Other keys are added to its lines.
  * Throws an `Error` with advice for the operator.

@@ -46,7 +46,6 @@ interface ServedTask {
   awaitsObject: Parameters<ReadObject>[1] | null;
 }
 
-// i[impl helper.bounds]
 /** The end of the stream cancels its tasks. A line that is no order ends the stream. */
 export function serveCalls(
   stream: Duplex,

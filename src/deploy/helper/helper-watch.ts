@@ -23,7 +23,6 @@ const pingPauseMs = 2_000;
 /** A helper that answers pings, and ends during so many calls in a row, is of no use either. */
 const lostCallsMax = 3;
 
-// i[impl helper.silent]
 export class HelperWatch {
   readonly #parts: HelperWatchParts;
   #isPinging = false;

@@ -53,7 +53,6 @@ export function installProblem(definition: AppDefinition, environment: Environme
   return typeof account === 'string' ? account : null;
 }
 
-// i[impl ctl.system-app]
 /**
  * Templates get names from their contents, so that the definition's file switches to all of them in one step. Returns the
  * installed text too. Throws an `Error` that says what to do.

@@ -33,7 +33,6 @@ export class InstalledAppsReader {
     this.directory = directory;
   }
 
-  // i[impl helper.definitions]
   /** Of two files for one app, the first by name counts. Never throws. */
   read(): InstalledApps {
     const apps: InstalledApps['apps'][number][] = [];

@@ -34,7 +34,6 @@ export function notesBeyond(
   );
 }
 
-// i[impl helper.noted-owners]
 export class NotedOwners {
   readonly #directory: string;
 

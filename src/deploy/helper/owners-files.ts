@@ -35,7 +35,6 @@ type Result<Method extends Order['method']> = Awaited<ReturnType<TargetFiles[Met
 /** Copies lie in root's directory, so the process asks for one, and waits for its path before it overwrites the file. */
 type Reply = { readonly keep: Buffer } | { readonly result: unknown };
 
-// i[impl helper.owners-files]
 /** How this process reaches a target of a system app. `program` is the helper's. */
 export function systemFilesAt(program: string): (target: string) => TargetFiles {
   return (target) => {

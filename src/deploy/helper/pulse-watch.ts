@@ -11,7 +11,6 @@ import { type Perform, refuseCall } from './calls.ts';
 /** A server may first have to wake its disks. Beats are counted, not timed, so a pause of this process fails no call. */
 const missedBeatsMax = 30;
 
-// i[impl app.share]
 /** `silence` gives the reason of the failure. */
 export function watchPulse(clock: Clock, node: string, silence: () => string) {
   /** For each open call, the function that gives it up. */

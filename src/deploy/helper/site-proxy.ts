@@ -14,7 +14,6 @@ const fileBytesMax = 65_536;
 /** `name=value`, perhaps in quotes. As for systemd, a `#` in a value begins no comment. */
 const assignment = /^[ \t]*(\w+)[ \t]*=[ \t]*(["']?)(.*?)\2[ \t]*$/gm;
 
-// i[impl helper.proxy]
 export function readSiteProxy(
   warn?: (message: string) => void,
   path = '/etc/default/seedlingd',

@@ -35,7 +35,6 @@ export interface Occasion {
   readonly noted: readonly NotedOwner[];
 }
 
-// i[impl helper.trusted-paths]
 /** Why another user could steer this app, with what to do; null when none can. `searched` is the `PATH` of commands. */
 export function untrustedPart(
   definition: AppDefinition,
@@ -43,7 +42,6 @@ export function untrustedPart(
   searched?: string,
   occasion: Occasion = { is: 'other', noted: [] },
 ): string | null {
-  // i[impl app.share]
   const words = commandsOf(definition).flatMap(([, { command }]) => command);
   if (occasion.is === 'advance' && sharesAmong(() => [...pathsOf(definition), ...words]).length > 0)
     return null;
@@ -59,7 +57,6 @@ export function untrustedPart(
   return problem === undefined ? null : `${problem}. Only ${who} may change what ${definition.name} uses`;
 }
 
-// i[impl helper.unsafe-command]
 /** The final check of paths, made when a command starts or a signal is sent. It makes no exception for noted owners. */
 export function untrustedPath(paths: readonly string[], user?: string): string | null {
   forgetAccounts();
@@ -144,7 +141,6 @@ export function obstacleForRoot(target: string): Obstacle | null {
   return obstacleOn(target, { users: [0], isTarget: true });
 }
 
-// i[impl helper.owners-files]
 function targetProblem(file: AppRender, account: Account, { is, noted }: Occasion): string | null {
   const target = someFileOf(file.target);
   if (account.uid !== 0) return pathProblem(target, [...ownUsers(), account.uid], { isTarget: true });

@@ -72,7 +72,6 @@ export class UserChanges {
     this.#options = options;
   }
 
-  // i[impl helper.user]
   readonly perform: Perform = (call, hear) => {
     const { definition } = call.request;
     // Forgetting an app touches none of its paths.
@@ -106,7 +105,6 @@ export class UserChanges {
     await Promise.all(this.#running);
   }
 
-  // i[impl helper.fresh]
   /** A process cannot take on its user's new groups or home, so it is replaced as soon as it has no call. */
   #workerOf(account: Account): Worker {
     const identity = JSON.stringify([account, groupsOf(account)]);

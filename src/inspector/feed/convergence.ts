@@ -20,7 +20,6 @@ interface PeerHolding {
 }
 type Links = readonly PeerHolding[];
 
-// w[impl feed.convergence]
 export class Convergence {
   /** Called after every addition. */
   onMark: ((mark: ReachedMark) => void) | null = null;

@@ -86,7 +86,6 @@ export class FeedBroadcaster {
     );
   }
 
-  // w[impl feed.harmless]
   /** A mistake in what is shown ends what shows it, and is logged; the node goes on. False when there was one. */
   guarded(show: () => void): boolean {
     try {
@@ -140,7 +139,6 @@ export class FeedBroadcaster {
     this.recorder.detailed = this.#reading > 0;
   }
 
-  // w[impl feed.batched]
   /** A batch is due: at most one timer, and none while nobody waits. */
   schedule(): void {
     if (this.#pages.size + this.#readers.size === 0) return;
@@ -151,7 +149,6 @@ export class FeedBroadcaster {
     return this.#options.served.system.events.subscribe(since, deliver);
   }
 
-  // w[impl view.past]
   past(): Past {
     this.#failuresBefore ??= this.#readFailuresBefore();
     return { ...this.recorder.past(), beginning: { at: this.#began.at, failures: this.#failuresBefore } };

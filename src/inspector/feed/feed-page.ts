@@ -111,7 +111,6 @@ export class FeedPage implements FeedReader {
     if (this.#watched.includes(actor)) this.#changed.add(actor);
   }
 
-  // w[impl feed.slow-page]
   /** Sends what there is; false when the page has not read what it was sent before. */
   flush(): boolean {
     if (this.#socket.bufferedAmount > waitingBytesMax) return false;

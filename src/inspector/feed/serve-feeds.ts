@@ -103,7 +103,6 @@ export function serveFeeds(parts: FeedParts): Feeds {
   };
 }
 
-// w[impl access.websocket]
 function judgeUpgrade(
   request: IncomingMessage,
   { access, broadcaster, remote, clock }: FeedParts,

@@ -24,7 +24,6 @@ interface Waiting {
   readonly event: InspectionEvent;
 }
 
-// w[impl feed.tools]
 /** Sends every actor that runs, and then what happens, until the returned function is called. */
 export function attachTool(socket: WebSocket, broadcaster: FeedBroadcaster): () => void {
   let waiting: Waiting[] = [];

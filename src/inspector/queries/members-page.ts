@@ -28,7 +28,6 @@ export const wantedSchema = z.strictObject({
 });
 export type Wanted = z.infer<typeof wantedSchema>;
 
-// w[impl view.members]
 export function createMembersPage(served: DeployNode): (rollout: Rollout, wanted: Wanted) => MembersPage {
   // Sorting thousands of labels is the largest cost here, and they change seldom.
   let places: ReadonlyMap<string, number> = new Map();
@@ -71,7 +70,6 @@ function counted(names: readonly string[]): MembersPage['groups'] {
 /** Fewer digits would find members by chance. */
 const fingerprintDigitsMin = 6;
 
-// w[impl view.find]
 function matcherOf({ find, group, program }: Wanted): (member: MemberStatus) => boolean {
   const words = foldForSearch(find).split(/\s+/).filter(Boolean);
   const hasWords = (member: MemberStatus): boolean => {

@@ -59,7 +59,6 @@ export class PageQueries implements RoundTaker {
     this.#socket.fail();
   }
 
-  // w[impl feed.queries]
   /** A page that reads slowly is left out of the round, and so learns that its data is old. */
   async take(read: ReadQuery, elapsedMs: () => number): Promise<void> {
     this.#wasLeftOut = this.#socket.isFull();

@@ -84,7 +84,6 @@ export class Rounds {
     if (!this.#isRunning && atMs < this.#dueMs) this.#plan(atMs);
   }
 
-  // w[impl feed.paced]
   #pauseMs(): number {
     const nowMs = this.#options.clock.monotonicMs();
     const isBusy = nowMs < this.#busyUntilMs;

@@ -24,7 +24,6 @@ const headPattern = /^s1\.([\w-]{8})\.([\w-]{16})\.(?=[\w-]{22})/;
 type KeyResult = Result<Buffer | null, SecretFailure>;
 type Refused = { readonly ok: false; readonly reason: SecretFailure };
 
-// i[impl app.secrets-at-rest]
 /** Reads or creates the key only when it is first needed. */
 export function openSecretBox(dataDirectory: string): SecretBox {
   const path = join(dataDirectory, secretKeyFileName);

@@ -92,7 +92,6 @@ export const keysMethods = {
       };
     },
   }),
-  // i[impl keys.confirm]
   /** Confirms the keys that came back with a restored backup. */
   '/keys/confirm': method({
     role: 'admin',

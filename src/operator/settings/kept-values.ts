@@ -16,7 +16,6 @@ export function membersGetting(grove: Assignments, name: string, on: string | un
   return membersOf(grove, on).filter((fp) => !keeping.has(fp));
 }
 
-// i[impl settings.kept-values]
 /** A member that is exempt from an app has no release, and gets no note. */
 export function keptValueNotes(grove: Assignments, name: string, on: string | undefined): readonly string[] {
   const notes = narrowerValues(grove, name, on)

@@ -7,7 +7,6 @@ import { findNamed } from '../find-named.ts';
 
 const nameCharactersMax = 64;
 
-// i[impl settings.level-names]
 export class Names {
   readonly #payload: Pick<Payload, 'members' | 'groups'>;
   /** The spelling of each group, by its name in lower case. */

@@ -30,7 +30,6 @@ const xmlEntities: { readonly [character: string]: string } = {
 
 const lineProblem = 'has a line break or a control character';
 
-// i[impl app.template-values]
 /** `{{name}}`: inserts the value unchanged and refuses line breaks. */
 export const plainHelper: Helper = (value) =>
   breaksLine.test(value)
@@ -39,7 +38,6 @@ export const plainHelper: Helper = (value) =>
       )
     : write(value);
 
-// i[impl app.template-helpers]
 export const helpers: { readonly [name: string]: Helper } = {
   /** One word of a POSIX shell. */
   shell: (value) =>
@@ -60,7 +58,6 @@ export const helpers: { readonly [name: string]: Helper } = {
     if (value.includes('$')) return refuse('has a $, which nginx takes for a variable');
     return write(`"${value.replace(/["\\]/g, '\\$&')}"`);
   },
-  // i[impl app.template-url-xml]
   /** One part of a URL: a user, a password, a segment of the path, or a name or value of the query. */
   url: (value) =>
     /\p{Surrogate}/u.test(value)
@@ -86,7 +83,6 @@ export function decodedBytes(value: string): Uint8Array | null {
   return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 }
 
-// i[impl app.template-dotenv]
 /**
  * What stands behind `NAME=` in a `.env` file. Node, python-dotenv, Compose and a shell agree on no escape, so the value
  * stands unchanged between quotes in which none of them reads anything into it.

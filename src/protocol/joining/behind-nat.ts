@@ -1,7 +1,6 @@
 /** Which addresses are useless beyond a NAT, and what an operator is told when a node cannot be dialled. */
 import { parseAddress } from '../dialling/address.ts';
 
-// i[impl nat.ways-out]
 export const natWaysOut =
   "A node behind NAT cannot be dialled, and there are three ways out: add a member with a public address; forward a port to the node and start it with `--advertise ADDRESS`; or, for a leader's first member, let the leader dial it with `invite FINGERPRINT LABEL --at ADDRESS`";
 
@@ -15,7 +14,6 @@ export function isPrivateAddress(text: string): boolean {
   return address !== null && (address.kind !== 'unicast' || privateIp.test(address.ip));
 }
 
-// i[impl nat.dialled]
 /** Whether a link from `source` may have come in through the NAT mapping of this node's own dial, as that of a restarted hub does. */
 export function mayHavePassedNat(source: string, ownAddresses: readonly string[]): boolean {
   return !isPrivateAddress(source) && ownAddresses.every(isPrivateAddress);

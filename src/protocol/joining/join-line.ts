@@ -1,7 +1,6 @@
 /** The line that an operator pastes on a new machine. */
 import { type SignerList, signerLines } from '../signers/signer-list.ts';
 
-// i[impl signing.line]
 /** The keys come first, so that the machine's first version finds them. `join`: how a node without the package is started. */
 export function joinLine(
   token: string,

@@ -36,7 +36,6 @@ export function kindOfValue(value: string): ParamKind {
 /** Follows the refusal of a value or a template that is too large or binary. */
 export const sourceAdvice = '. A signed app carries a large or binary file as a `source` in `render`';
 
-// i[impl app.value-kinds]
 /** Why `value` cannot be the value of a param of this kind, to end a sentence; null when it can. Never holds the value. */
 export function paramValueProblem(kind: ParamKind, value: string): string | null {
   if (exceedsBytes(value, paramValueBytesMax))

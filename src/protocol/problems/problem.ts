@@ -23,7 +23,6 @@ export type Described<Code> = {
 
 type Facts = { [Code in keyof Table]: Parameters<Table[Code]['words']> };
 
-// i[impl daemon.actions]
 export function problemOf<Code extends keyof Table>(code: Code, ...facts: Facts[Code]): Described<Code> {
   const wordsByCode: { [Each in keyof Table]: { words: (...facts: Facts[Each]) => Wording } } = problemTable;
   const { text, actions } = wordsByCode[code].words(...facts);

@@ -32,7 +32,6 @@ export interface Wording {
 
 type Part = Wording | string | number;
 
-// i[impl daemon.actions]
 /** The tag of a template whose parts are text, numbers, steps and other wordings. */
 export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): Wording {
   const all: Part[] = [];
@@ -79,7 +78,6 @@ function typedLine(command: string, args: readonly Argument[]): string {
   return [shortSpelling(command), ...args.map(typedWord)].join(' ');
 }
 
-// i[impl ctl.short-advice]
 /** A command as the manual spells it: `set` for `grove param set`, `seedling-ctl join …` for `seedling-ctl grove join …`. */
 export function shortSpelling(command: string): string {
   return command.replace(/^(seedling-ctl )?grove (?:param )?/, '$1');

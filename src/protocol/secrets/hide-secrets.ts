@@ -20,7 +20,6 @@ const tokenCharactersMin = 20;
 /** Bounds the size of a pattern. A longer secret is found only in the forms that helpers write. */
 const escapedCharactersMax = 1_024;
 
-// i[impl app.secret-forms]
 /** The texts by which secrets can appear: whole and line by line, as they are and as each helper writes them. */
 export function secretForms(secrets: readonly string[], lineCharactersMin = 1): readonly string[] {
   const forms = withFields(secrets).flatMap((secret) =>
@@ -86,7 +85,6 @@ export function decodedForms(
   });
 }
 
-// i[impl app.template-records]
 function withFields(secrets: readonly string[]): readonly string[] {
   const fields = secrets.flatMap((secret) =>
     secret.split('\n').flatMap((line) => textsInRecord(readRecord(line))),

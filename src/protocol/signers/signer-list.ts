@@ -39,7 +39,6 @@ const serialComment = /(?:^|\s)#\s*serial[\s:]*(\d.*)$/i;
 /** Every public key begins so in base64, and is longer. */
 const anyKey = /AAAA[A-Za-z0-9+/]{40}/;
 
-// i[impl signers.format]
 /** Empty lines and lines that begin with `#` are skipped. The serial number may also end the line of a key. */
 export function parseAppSigners(text: string): AppSigners {
   const keys = new Map<string, SignerKey>();

@@ -47,7 +47,6 @@ export class YamlValues {
     return nearest(this.#positions, path) ?? 0;
   }
 
-  // i[impl text.scalars]
   /** `value` with each number and truth value as the text that was typed: `0644` and `1.10` stay so. */
   asTyped(value = this.value, path: Path = []): Json {
     if (value === null || typeof value === 'string') return value;

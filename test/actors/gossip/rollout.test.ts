@@ -156,7 +156,6 @@ it('a leader that starts again waits a minute for its members, and says then who
   expect(rollout(leader).is_through).toBe(true);
 });
 
-// i[verify daemon.advice]
 it('a leader is advised to make the recovery key, whose lack is a problem once a second key can lead', async () => {
   const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
   expect(adviceOf(leader)).toEqual([expect.stringContaining('recovery-key create')]);
@@ -164,7 +163,6 @@ it('a leader is advised to make the recovery key, whose lack is a problem once a
   expect(problemsOf(leader)).toMatchObject([{ code: 'recovery-key-needed' }]);
 });
 
-// i[verify daemon.advice]
 it('a leader says that nobody can publish while the member it handed the grove to is off', async () => {
   const [leader, member] = (await grove.formed(2)) as [TestNode, TestNode];
   await member.stop();

@@ -123,7 +123,6 @@ describe('a payload far ahead', () => {
 });
 
 describe('a payload that waits and was damaged on the disk', () => {
-  // i[verify daemon.damage]
   it('an unreadable parked payload is skipped and reported, and the node continues', async () => {
     const directory = grove.directory();
     const [leader, member] = (await grove.formed(2, (number) =>
@@ -156,7 +155,6 @@ describe('a payload that waits and was damaged on the disk', () => {
     expect(again.param('greeting')).toBe('morena');
   });
 
-  // i[verify daemon.damage]
   it('an unreadable database is reported as a problem as well', async () => {
     let unreadable = false;
     const read = <Store extends GroveStore>(store: Store): Store => ({

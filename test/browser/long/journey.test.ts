@@ -24,7 +24,6 @@ const forms = variations<typeof plain & { readonly way: keyof typeof ways; reado
   { ...plain, reported: 1_989, isSlow: true, way: 'the mouse', where: '2,000 members at 400 kbit/s' },
 );
 
-// w[verify view.actions] w[verify view.access] w[verify view.add-machines] w[verify view.groups] w[verify view.strip]
 it.for(forms)(
   'an operator adds machines, tries two releases, finds the member that is off and reverts: $way, $where',
   // With 2,000 members, the reports of 30 versions take minutes of processor time, and other test files run meanwhile.

@@ -18,7 +18,6 @@ type Site = (typeof sites)[number];
 const listen = ['[::]:7891'];
 const waitMsMax = 120_000;
 
-// w[verify ctl.page] w[verify view.roles]
 it.runIf(canSeparate())(
   'finds a refused definition, a dead service and the reason of an undo, retries, and shows all green',
   { timeout: 600_000 },

@@ -40,7 +40,7 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
     expect(await standing.locator('li').count()).toBe(sentences.length - 1);
   }
 
-  // g[verify report.rollout] g[verify report.standing] g[verify report.words] w[verify view.standing]
+  // g[verify report.rollout] g[verify report.standing] g[verify report.words]
   it('tells apart a member that is off, a full disk, a failing command, an invited and a revoked one', async () => {
     const troubles = {
       'far-1': 'off',
@@ -72,7 +72,7 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
     expect((box?.y ?? 0) + (box?.height ?? 0)).toBeLessThan(page.viewportSize()?.height ?? 0);
   });
 
-  // g[verify report.rollout] g[verify report.lost] w[verify view.standing]
+  // g[verify report.rollout] g[verify report.lost]
   it('reports repaired members as up to date after the next publish', async () => {
     await says({ 'far-4': 'revoked', laptop: 'invited' }, await grove.heal());
     expect(await grove.leader.ctl('grove', 'rollout', '--wait')).toMatchObject({ exitCode: 0 });

@@ -107,7 +107,6 @@ describe('an app', () => {
     expect(problems()).toEqual(['install-failed']);
   });
 
-  // i[verify apps.audit]
   it('is changed with a line in the audit log that names no value', async () => {
     const asks = [
       { what: 'create', definition: appOf('web', { params: [paramOf('key', { secret: true })] }) },

@@ -173,7 +173,6 @@ it('a new leader that has missed releases does not go back behind them', async (
   expect(await sites.wayBack()).toEqual(['not_found']);
 });
 
-// i[verify release.completed]
 it('a former leader takes in the versions that have replaced its own after a takeover', async () => {
   await sites.publish({ kind: 'standby', add: true, fp: own(2) });
   await sites.deploy('B');
@@ -222,7 +221,6 @@ it('a hold, or the removal of the last member, does not take a release off the l
   expect(await sites.wayBack()).toEqual(['A']);
 });
 
-// i[verify release.completed]
 it('a new leader passes over an unproven release that it knows to have failed', async () => {
   for (const title of 'BC') await sites.deploy(title);
   await sites.publish({ kind: 'hand-over', fp: own(2) });
@@ -251,7 +249,6 @@ it('two colleagues who roll back at the same moment publish one version, and the
   expect([answers.map(({ ok }) => ok).sort(), served()]).toEqual([[false, true], 'B,B,B']);
 });
 
-// i[verify release.name]
 it('the last ten releases keep their texts and names when the history is pruned', async () => {
   for (const title of 'BCDEFGHIJKL') await sites.deploy(title);
   for (let count = 0; count < 205; count += 1) await sites.leader.set('count', String(count));
@@ -276,7 +273,6 @@ it("a member's first own release inherits the group's list, which then passes to
   expect(sites.served.get(6)).toBe('B');
 });
 
-// i[verify release.completed]
 it('after a handover the list comes from the history, and a rollback says that it is unproven', async () => {
   const handOver = async (number: number) => {
     await sites.publish({ kind: 'hand-over', fp: own(number) });

@@ -22,7 +22,6 @@ async function start(dataDir: string) {
   return { ...node, json };
 }
 
-// i[verify sources.fetched-back]
 it('a restored leader fetches the files of the previous release from a member, and rolls back', async () => {
   const [work, restored] = [temporaryDirectory(), temporaryDirectory()];
   const key = makeSigningKey(work);

@@ -516,7 +516,6 @@ it('a deleted listen-everywhere comes back only when the database is lost too', 
   expect(existsSync(file)).toBe(false);
 });
 
-// i[verify restore.service]
 it("a service's node that is still rejoining is not replaced as unused", async () => {
   const [leader, site] = await pair();
   const file = join(temporaryDirectory(), 'backup');

@@ -60,7 +60,7 @@ function blockDatabase({ dataDir }: OperatedNode): () => void {
   return () => reading.mockRestore();
 }
 
-// i[verify library.gives-up] g[verify membership.begin-again]
+// g[verify membership.begin-again]
 it('a node that has given up reports its failure everywhere, and waits longer each time before it begins again', async () => {
   const warn = warningsOfProcess();
   const node = await operatedNode({ metrics: '127.0.0.1:0' });
@@ -81,7 +81,6 @@ it('a node that has given up reports its failure everywhere, and waits longer ea
   expect(await healthOf(node)).toEqual([200, 200]);
 });
 
-// i[verify library.gives-up]
 it('warns and begins again when failed is false and the log has no level for errors', async () => {
   const warn = warningsOfProcess();
   const node = await operatedNode({ failed: false, log: { info: () => {} } } as never);
@@ -97,7 +96,7 @@ it('stays failed with the option failed', async () => {
   expect(node.control.status().problems[0]?.message).toContain('until it is restarted');
 });
 
-// g[verify membership.begin-again] i[verify library.close]
+// g[verify membership.begin-again]
 it('keeps its lock and its status while the database does not open, and closes', async () => {
   warningsOfProcess();
   const [node] = (await groveOf()) as [OperatedNode];
@@ -126,7 +125,7 @@ it('keeps its lock and its status while the database does not open, and closes',
   });
 });
 
-// i[verify library.watch] g[verify membership.begin-again]
+// g[verify membership.begin-again]
 it.each(['links', 'apps'])(
   'closes the links of a member whose %s has failed, and catches up',
   async (name) => {
@@ -168,7 +167,6 @@ it('resumes the change of an app that was running', async () => {
   await soon(() => expect(listApps(node.served)).toMatchObject([{ state: 'idle' }]));
 });
 
-// i[verify library.gives-up]
 it('closes its links, and stops its actors, when the supervisor itself throws', async () => {
   const warn = warningsOfProcess();
   const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
@@ -180,7 +178,7 @@ it('closes its links, and stops its actors, when the supervisor itself throws', 
   expect([codesOf(member)[0], warn.mock.calls.length]).toEqual(['node-failed', 1]);
 });
 
-// i[verify library.watch] g[verify membership.reread] g[verify membership.begin-again]
+// g[verify membership.reread] g[verify membership.begin-again]
 it.each(['at once', 'when it begins again'])(
   'finds the version that its publisher stored before it threw, %s',
   async (when) => {

@@ -34,7 +34,6 @@ async function leaderWithToken() {
   return { leader, token, id };
 }
 
-// i[verify library.warnings]
 it('an unreadable token goes to the log, and is a process warning only without `log` and `joinRefused`', async () => {
   const warnings = processWarnings();
   const { lines, log } = recordingLog();
@@ -51,7 +50,6 @@ it('an unreadable token goes to the log, and is a process warning only without `
   expect(await readiness(node)).toBe(503);
 });
 
-// i[verify library.warnings] w[verify monitoring.ready-joined]
 it('a refused node warns once, and is ready only when an operator has made it a member', async () => {
   const { leader, token, id } = await leaderWithToken();
   await leader.run('token', 'withdraw', id);
@@ -70,7 +68,6 @@ it('a refused node warns once, and is ready only when an operator has made it a 
   ]);
 });
 
-// i[verify library.warnings]
 it('a leader that is late causes a process warning only after a minute', async () => {
   const { leader, token } = await leaderWithToken();
   await leader.close();
@@ -94,7 +91,6 @@ async function waitingLists(node: OperatedNode): Promise<() => void> {
   };
 }
 
-// i[verify library.warnings]
 it('lists that wait a minute for a grove give one warning, unless the join with a token gives its own', async () => {
   const { leader, token } = await leaderWithToken();
   await leader.close();
@@ -106,7 +102,6 @@ it('lists that wait a minute for a grove give one warning, unless the join with 
   expect(warnings).toEqual([expect.stringMatching(/no grove for a minute.*`join`/)]);
 });
 
-// w[verify monitoring.ready-joined]
 it('a node that joins shows its states without the token, and stays ready after it has left', async () => {
   const { token } = await leaderWithToken();
   const warnings = processWarnings();
@@ -136,7 +131,6 @@ it('a node that joins shows its states without the token, and stays ready after 
   ]);
 });
 
-// i[verify library.warnings]
 it('a node warns of its revocation, and again at its next start', async () => {
   const [leader, member] = (await groveOf('clinic')) as [OperatedNode, OperatedNode];
   const warnings = processWarnings();

@@ -29,7 +29,6 @@ async function crashed(node: OperatedNode): Promise<OperatedNode> {
   return operatedNode({ dataDir: node.dataDir, listen: node.listening });
 }
 
-// i[verify library.first-call]
 it('gives a list the value that changed while the node was off, and one name the stored value at once', async () => {
   const [leader, member] = await groveWithHost();
   await member.close();
@@ -42,7 +41,6 @@ it('gives a list the value that changed while the node was off, and one name the
   expect(await waits(await restarted(leader))).toBe(false);
 });
 
-// i[verify library.first-call]
 it('gives the stored values without a peer, also under fake timers, and when `close` follows at once', async () => {
   const [leader, member] = await groveWithHost();
   await leader.close();
@@ -63,7 +61,7 @@ it('gives the stored values without a peer, also under fake timers, and when `cl
   }
 });
 
-// g[verify trial.watchers] i[verify library.first-call]
+// g[verify trial.watchers]
 it('reports a crash in a trial before the first call, and does not hold back a leader outside that trial', async () => {
   const [leader, member] = await groveWithHost();
   member.watch('host', () => {});
@@ -79,7 +77,7 @@ it('reports a crash in a trial before the first call, and does not hold back a l
   expect(await waits(await crashed(leader))).toBe(false);
 });
 
-// g[verify trial.watchers] i[verify library.first-call]
+// g[verify trial.watchers]
 it('holds back a leader that crashed in its own trial only until that crash is counted, or has aborted the trial', async () => {
   let [leader] = (await groveOf()) as [OperatedNode];
   await leader.run('set', 'host', 'db-1');

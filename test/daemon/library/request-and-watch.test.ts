@@ -26,7 +26,6 @@ function watchedTogether(node: OperatedNode, ...names: string[]) {
   return { seen, stop: node.watch(names, (values) => seen.push(values)) };
 }
 
-// i[verify library.request]
 it('checks a request as the operator interface does, and names the alternative of what it cannot serve', async () => {
   const [node] = (await groveOf()) as [OperatedNode];
   const request = node.request as (...given: unknown[]) => ReturnType<OperatedNode['request']>;
@@ -47,7 +46,6 @@ it('checks a request as the operator interface does, and names the alternative o
     expect(await refusal(method)).toContain('this node is closed');
 });
 
-// i[verify library.watch]
 it('calls back for each change of its own value, also by a trial and its abort, until it is stopped', async () => {
   const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   const [ofLeader, ofMember] = [watched(leader, 'motd'), watched(member, 'motd')];
@@ -69,7 +67,6 @@ it('calls back for each change of its own value, also by a trial and its abort, 
   expect(ofMember.seen).toEqual([undefined, 'one', 'two', 'one', undefined, 'three', undefined]);
 });
 
-// i[verify library.watch]
 it('compares a secret decrypted, and keeps its last value while the key is late', async () => {
   const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   await leader.run('set', 'token', 'hunter2', '--kind', 'password');
@@ -84,7 +81,7 @@ it('compares a secret decrypted, and keeps its last value while the key is late'
   expect(seen).toEqual(['hunter2', 'hunter3']);
 });
 
-// i[verify library.watch-list]
+// g[verify levels.together]
 it('calls a list back only in a grove, after watch has returned, and not once it is stopped', async () => {
   const node = await operatedNode();
   const early = watchedTogether(node, 'host', 'port');
@@ -108,7 +105,7 @@ it('calls a list back only in a grove, after watch has returned, and not once it
   expect(() => node.watch(['host', 80] as never, () => {})).toThrow('a name or a list of names');
 });
 
-// i[verify library.watch-list]
+// g[verify levels.together]
 it('keeps all values of a list while a key is late, and names that secret after a minute', async () => {
   const warn = vi.fn();
   const node = await operatedNode({ log: { debug: () => {}, info: () => {}, warn, error: () => {} } });
@@ -196,7 +193,6 @@ it('gives a revoked node the values that it had in every read, also after a rest
   expect(watched(await restarted(again), 'host').seen).toEqual(['staging-db']);
 });
 
-// i[verify library.yields]
 it('lets the event loop turn in every asynchronous function, also for a refusal and after close', async () => {
   const [node] = (await groveOf()) as [OperatedNode];
   const calls: Record<string, () => Promise<unknown>> = {
@@ -217,7 +213,6 @@ it('lets the event loop turn in every asynchronous function, also for a refusal 
   }
 });
 
-// i[verify library.yields]
 it('has functions that a program can compare, replace and freeze', async () => {
   const [node] = (await groveOf()) as [OperatedNode];
   const { status } = node.control;
@@ -230,7 +225,7 @@ it('has functions that a program can compare, replace and freeze', async () => {
   expect(await Object.freeze({ ...node }).request('/grove/trial')).toHaveProperty('ok');
 });
 
-// i[verify library.watch] i[verify library.watch-list]
+// g[verify levels.together]
 it('makes a member a candidate for trials while it watches, in either form', async () => {
   const [leader, north, south] = (await groveOf('north', 'south')) as [
     OperatedNode,
@@ -257,7 +252,7 @@ it('makes a member a candidate for trials while it watches, in either form', asy
   await expectCanaries();
 });
 
-// i[verify library.status] g[verify healing.leader]
+// g[verify healing.leader]
 it.each(['SQLITE_IOERR_READ', 'SQLITE_CORRUPT'])(
   'answers with the problem, and advises no restore, whichever read of the status meets a passing %s',
   async (code) => {
@@ -293,7 +288,6 @@ it.each(['SQLITE_IOERR_READ', 'SQLITE_CORRUPT'])(
   },
 );
 
-// i[verify library.callbacks]
 it('throws the errors of inspect, log and watch from a timer, and goes on', async () => {
   const thrown = new Set<unknown>();
   const { setTimeout } = systemClock;
@@ -324,7 +318,6 @@ it('throws the errors of inspect, log and watch from a timer, and goes on', asyn
   await expect.poll(() => [...thrown].sort()).toEqual(['inspect', 'log', 'watch']);
 });
 
-// i[verify library.callbacks]
 it("takes Stately's observer for inspect", async () => {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   await once(server, 'listening');

@@ -227,7 +227,7 @@ function watchersOf(node: OperatedNode): readonly Watcher[] {
   });
 }
 
-// i[verify library.watch] i[verify library.watch-list] g[verify levels.removal]
+// g[verify levels.together] g[verify levels.removal]
 it.each(variations(1, ...Array.from({ length: 19 }, (_, index) => index + 2)))(
   'calls watchers of both forms as the model does, in the random history of seed %i',
   async (seed) => {

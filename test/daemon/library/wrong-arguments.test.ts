@@ -73,7 +73,6 @@ async function call(node: OperatedNode, path: string, given: readonly unknown[])
   else await run().catch((error: unknown) => expect(error).toHaveProperty('message'));
 }
 
-// i[verify library.arguments]
 it('refuses wrong values in every public function, and takes a correct change right after each', async () => {
   const [leader, member] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   const functions = functionsOf(leader.control, 'control');
@@ -107,7 +106,6 @@ it('refuses wrong values in every public function, and takes a correct change ri
   });
 });
 
-// i[verify library.arguments]
 it.each([80n, Symbol('wrong'), '', 'a\0b'])(
   'asks no member for the diagnosis of an app named %o',
   async (app) => {
@@ -120,7 +118,6 @@ it.each([80n, Symbol('wrong'), '', 'a\0b'])(
   },
 );
 
-// i[verify library.arguments]
 it('gives a missing or partial author a name, and has no way past the methods', async () => {
   const node = await operatedNode();
   expect(await node.request('/grove/init', { label: 'office' })).toMatchObject({ ok: true });
@@ -131,7 +128,6 @@ it('gives a missing or partial author a name, and has no way past the methods', 
   expect(node.control).not.toHaveProperty('execute');
 });
 
-// i[verify library.arguments]
 it('holds an app for a time that has a fraction', async () => {
   const node = await operatedNode();
   const definition = appDefinitionSchema.parse({ app: 'shop', on_change: { command: ['true'] } });
@@ -141,7 +137,6 @@ it('holds an app for a time that has a fraction', async () => {
   expect(codesOf(node)).toContain('app-held');
 });
 
-// i[verify library.options]
 it.each([
   ['log', {}],
   ['join', null],
@@ -159,7 +154,6 @@ it.each([
   expect(existsSync(join(path, 'data'))).toBe(false);
 });
 
-// i[verify library.options]
 it.each([
   { log: null, failed: null, appsDir: null, colour: 'green' },
   { log: { info: () => {} }, failed: false, joinRefused: false, limits: [], inspect: { complete: () => {} } },

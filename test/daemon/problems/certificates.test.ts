@@ -21,7 +21,6 @@ function keyAndCertificate(name: string, days: number, ...more: string[]): strin
 const certificate = (...facts: Parameters<typeof keyAndCertificate>) =>
   new X509Certificate(keyAndCertificate(...facts)).toString();
 
-// i[verify daemon.certificate-ends]
 it("names a site's certificate for its last quarter, at most two weeks, until it is renewed, and no authority's", async () => {
   const node = await startNode();
   onTestFinished(() => node.stop());

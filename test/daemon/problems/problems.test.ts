@@ -18,7 +18,6 @@ describe('a problem', () => {
   });
   afterEach(() => grove.close());
 
-  // i[verify daemon.problems]
   it('of a fork is listed until the grove moved on and a week is over', async () => {
     const node = grove.node(1);
     await node.found();
@@ -51,7 +50,6 @@ describe('a linked member that stays behind', () => {
   const grove = new TestGrove();
   afterEach(() => grove.close());
 
-  // i[verify daemon.peer-behind]
   it('a linked member without the newest version is a problem after 30 seconds, until it has the version', async () => {
     const directory = grove.directory();
     const [leader, member] = (await grove.formed(2, (number) =>
@@ -116,7 +114,6 @@ describe('a database that was used with another key', () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'grove-other-key-'));
   afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
-  // i[verify daemon.problems]
   it('a lost secrets key is a problem until the key is back', async () => {
     const options = { dataDir, listen: ['127.0.0.1:0'], advertise: ['192.0.2.7:7891'] };
     const run = async (act: (node: GroveNode) => unknown): Promise<void> => {
@@ -140,7 +137,6 @@ describe('a file of addresses that cannot be written', () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'grove-address-file-'));
   afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
-  // i[verify daemon.address-file]
   it('is a problem of the node, which starts and stops all the same', async () => {
     const path = join(dataDir, 'oi.address');
     mkdirSync(path);

@@ -30,7 +30,6 @@ it('the limits on files take bytes, or a size with a unit', () => {
 
 const proxy = 'http://ana:hunter2@proxy:3128';
 
-// i[verify daemon.settings-hidden]
 it('a bug report has the settings, without the token and the credentials of the proxy', () => {
   const configuration = { ...read('inbound_links_max: 7'), proxy, join: 'a-token' };
   expect(describeSettings(configuration)).toMatchObject({
@@ -40,7 +39,6 @@ it('a bug report has the settings, without the token and the credentials of the 
   });
 });
 
-// i[verify daemon.settings-hidden]
 it.each([
   [`proxy: ${proxy}/path`],
   ['proxy: ana:hunter2@proxy:3128'],
@@ -58,7 +56,6 @@ it.each([
 
 const hook = 'https://chat.example.org/hooks/hunter2?key=hunter3';
 
-// i[verify notify.secret]
 it('a bug report has only the host of the URL of notify', () => {
   const notify = hook.replace('//', '//ana:hunter1@');
   expect(describeSettings(read(`notify: ${notify}`))).toMatchObject({
@@ -67,7 +64,6 @@ it('a bug report has only the host of the URL of notify', () => {
   });
 });
 
-// i[verify notify.secret]
 it.each([
   [`notify: ${hook.replace('https', 'ftp')}`],
   ['notify: chat.example.org/hooks/hunter2'],
@@ -88,7 +84,6 @@ it.each([
   expect(() => read(file, ...argv)).toThrow(/^(?!.*hunter).*(?:yaml:\d|--)/s);
 });
 
-// i[verify daemon.check]
 it.each([
   ['listen: 198.51.100.77:7891', /listen names .* no such address/],
   ['listen: [127.0.0.1:7891, 0.0.0.0:7891]', /need the same port/],

@@ -68,7 +68,6 @@ function machine(fields: string, scripts: { readonly [name: string]: string } = 
   };
 }
 
-// i[verify app.packages-named]
 describe('a definition', () => {
   it.each([
     '-y',
@@ -135,7 +134,6 @@ describe('a definition', () => {
   });
 });
 
-// i[verify app.packages] i[verify app.packages-judged] i[verify app.packages-removal]
 describe('packages', () => {
   const apt = (install: string, plan = '') => ({
     dpkg: '',
@@ -185,7 +183,6 @@ describe('packages', () => {
   });
 });
 
-// i[verify app.enable] i[verify app.enable-undone]
 describe('enable', () => {
   const withUnit = (word: string, state: string) =>
     machine('render: [{target: HERE/conf, template: a}]\nrestart: {unit: web, enable: true}\nconfirm: true', {
@@ -260,7 +257,6 @@ describe('enable', () => {
   });
 });
 
-// i[verify app.http]
 it('confirm.http passes only with a timely 2xx of its own host, and names the status or the error', async () => {
   const asked: unknown[] = [];
   const server = createServer(({ url = '' }, response) => {
@@ -285,7 +281,6 @@ it('confirm.http passes only with a timely 2xx of its own host, and names the st
   expect((await probe({ port, path: '200' })).problem).toContain('ECONNREFUSED');
 });
 
-// i[verify app.http]
 it.each<[string, (response: ServerResponse) => void, boolean]>([
   ['comes in parts', (response) => Readable.from(parts(100)).pipe(response), true],
   ['is endless', (response) => Readable.from(parts(Infinity)).pipe(response), false],
@@ -329,7 +324,6 @@ async function* parts(count: number) {
   for (let part = 0; part < count; part += 1) yield await nextTurn(Buffer.alloc(4_096));
 }
 
-// i[verify app.diagnose-built-in]
 it('diagnose: true goes on past a missing journal and a stopped unit', async () => {
   const scripts = { systemctl: 'echo dead; exit 3', 'dpkg-query': 'echo $4 1', df: 'echo 3G' };
   const { diagnose } = machine('packages: [till=2]\nrestart: {unit: web}\ndiagnose: true', scripts);
@@ -438,7 +432,6 @@ describe('the journal of a failed change', () => {
   });
 });
 
-// i[verify app.render-directory]
 it('a missing directory is made with make_directory, which the error names', async () => {
   const withFile = (more: string) => machine(`render: [{target: HERE/a/b/conf, template: x, ${more}}]`);
   expect((await withFile('').change()).problem).toMatch(/\/a\/b does not exist.*make_directory: true/);
@@ -449,7 +442,6 @@ it('a missing directory is made with make_directory, which the error names', asy
   ]);
 });
 
-// i[verify app.proxy]
 it('only a command that asks gets the proxy, and no command shows its password', async () => {
   const { prepare, change } = machine(
     'prepare: {command: [show], proxy: true}\non_change: [show]',
@@ -461,7 +453,6 @@ it('only a command that asks gets the proxy, and no command shows its password',
   expect((await change()).output).toBe('<> [secret]\n');
 });
 
-// i[verify helper.proxy]
 it('the helper takes only the proxy from its file, and nothing when others can write that', () => {
   const path = join(temporaryDirectory(), 'seedlingd');
   writeFileSync(path, 'PATH=/tmp\r\n#no_proxy=a\r\nhttp_proxy="http://a:b#c@d"\r\n', { mode: 0o600 });
@@ -473,7 +464,6 @@ it('the helper takes only the proxy from its file, and nothing when others can w
   expect(warnings).toEqual([expect.stringContaining('other users can write')]);
 });
 
-// i[verify app.environment]
 it('an app param tz reaches a command as PARAM_TZ and as PARAM_ENV_TZ', async () => {
   const fields = 'params: [{name: tz}]\non_change: [/bin/sh, -c, "echo $PARAM_TZ $PARAM_ENV_TZ"]';
   expect(accepted(fields).warnings).toEqual([]);

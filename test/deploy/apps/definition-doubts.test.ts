@@ -15,7 +15,6 @@ function read(text: string) {
 const inTemplate = (...lines: string[]) =>
   `render:\n  - target: /a\n    template: |\n${lines.map((line) => `      ${line}\n`).join('')}`;
 
-// i[verify text.scalars] i[verify text.param-names]
 it('takes scalars as they were typed, and converts names wherever they stand', () => {
   const { definition } = read(`app: node_exporter
 params:
@@ -47,7 +46,6 @@ it.each([
   expect(() => read(`app: web\n${text}`)).toThrow(words);
 });
 
-// i[verify app.empty-default]
 it('every param may have the empty default', () => {
   const { definition } = read(
     'app: web\nparams: [{name: key, kind: password, default_value: ""}, {name: port, pattern: "[0-9]+", default_value: ""}]',
@@ -57,7 +55,6 @@ it('every param may have the empty default', () => {
   expect(definition.params.map((param) => appValueProblem(param, ''))).toEqual([null, null]);
 });
 
-// i[verify app.doubts]
 it.each([
   [
     'on_change:\n  - sh\n  - -c\n  - get {{ version }}',

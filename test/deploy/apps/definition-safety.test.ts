@@ -6,7 +6,6 @@ import { boundValueProblem } from '../../../src/deploy/apps/rules/index.ts';
 const parse = (fields: object) => appDefinitionSchema.safeParse({ app: 'web', ...fields });
 const definitionOf = (fields: object) => appDefinitionSchema.parse({ app: 'web', ...fields });
 
-// i[verify app.definition-safety]
 it('reads the fields of a safe change, and prints them so that they are read alike', () => {
   const definition = definitionOf({
     user: 'root',
@@ -32,7 +31,6 @@ it('reads the fields of a safe change, and prints them so that they are read ali
   expect(definitionOf({ confirm: false })).toStrictEqual(definitionOf({}));
 });
 
-// i[verify app.definition-safety] i[verify app.pattern]
 it.each([
   [{ rest: 10 }, 'rest', 'must be a time with its unit'],
   [{ spread: '8d' }, 'spread', 'must be at most 7d'],
@@ -59,7 +57,6 @@ it.each([
   expect(issues).toEqual([[path, expect.stringContaining(message)]]);
 });
 
-// i[verify app.pattern]
 it('a pattern judges the whole value of the grove', () => {
   const param = { kind: 'multiline', secret: false, pattern: 'on|off' } as const;
   const problem = (value: string) => boundValueProblem(param, { name: 'mode', kind: 'multiline', value });

@@ -48,7 +48,6 @@ function parsed(text: string): AppDefinition {
 }
 
 describe('a definition', () => {
-  // i[verify app.definition]
   it('a YAML file is read with defaults for all omitted fields', () => {
     expect(parsed(nginx)).toEqual({
       name: 'web',
@@ -107,7 +106,6 @@ describe('a definition', () => {
     expect(parsed('{\n\t"app": "web",\n\t"params": [\n\t]\n}')).toEqual(bare);
   });
 
-  // i[verify app.definition-file] i[verify app.home]
   it.each([
     [
       '',
@@ -208,7 +206,6 @@ describe('a definition', () => {
     expect(first.startsWith(expected)).toBe(true);
   });
 
-  // i[verify app.definition-quoted]
   it('may have quotes around numbers and truth values, and capitals in the words of a list', () => {
     const text = (required: string, timeout: string, report: string) =>
       `app: web\nparams: [{name: port, required: ${required}}]\non_change: {command: ["true"], timeout_ms: ${timeout}}\non_drift: ${report}\n`;
@@ -216,7 +213,6 @@ describe('a definition', () => {
     expect(problemsOf(text('"yes"', '5s', 'ignore'))).toHaveLength(3);
   });
 
-  // i[verify app.definition-values]
   it('warns where a value of a param is not read, unless it is what `apps show` prints', () => {
     const warnings = (param: string) => {
       const file = parseDefinitionFile(`app: web\nparams:\n  - ${param}\n`);
@@ -228,7 +224,6 @@ describe('a definition', () => {
     ]);
   });
 
-  // i[verify app.definition-file]
   it('names all mistakes of a file, in bounds', () => {
     expect(problemsOf('app: web\nport: 80\nhost: x')).toHaveLength(2);
     expect(problemsOf('app: web\nparams:\n  - name: 1\n  - kind: y\nfoo: bar')).toHaveLength(4);
@@ -236,7 +231,6 @@ describe('a definition', () => {
     expect(problemsOf(many)).toHaveLength(20);
   });
 
-  // i[verify app.definition-bounds]
   it('a definition that is too large, too deep or has too many entries is refused quickly', () => {
     const nested = (deep: number) => problemsOf(`app: ${'['.repeat(deep)}${']'.repeat(deep)}`);
     expect(nested(90_000)).toEqual(['1 file: is nested more than 32 deep']);
@@ -255,7 +249,6 @@ describe('a definition', () => {
     ]);
   });
 
-  // i[verify app.definition]
   it('a definition can be read back from the output that shows it', () => {
     const definition = parsed(nginx);
     const { params, ...shown } = z.record(z.string(), z.json()).parse(definitionToJson(definition));
@@ -276,7 +269,6 @@ describe('a definition', () => {
     expect(parsed(stringify(withState))).toEqual(definition);
   });
 
-  // i[verify app.definition]
   it('any definition survives writing and reading as JSON and as YAML', () => {
     const property = fc.property(definitions, (given) => {
       const definition = appDefinitionSchema.parse(given);

@@ -5,7 +5,6 @@ import { expect, it } from 'vitest';
 import { ctl } from '../../cli/ctl.ts';
 import { groveOf, type OperatedNode, operatedNode } from '../../daemon/secret-nodes.ts';
 
-// i[verify app.environment]
 it('a site that was off during several changes gets the values that it last ran with', async () => {
   const [leader, site] = (await groveOf('site')) as [OperatedNode, OperatedNode];
   const { dataDir, listening } = site;

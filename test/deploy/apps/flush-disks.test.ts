@@ -7,7 +7,6 @@ import { flushDisks, localMountPoints } from '../../../src/deploy/apps/host/flus
 import { createHookRunner } from '../../../src/deploy/apps/index.ts';
 import { temporaryDirectory } from './fixture.ts';
 
-// i[verify app.flushed]
 it('each writable local disk is flushed once, and no path leads to or through a mount that may hang', () => {
   const table = String.raw`20 1 8:2 / / ro shared:1 - ext4 /dev/sda2 rw
 21 20 8:2 /var/lib/seedling /var/lib/seedling rw - ext4 /dev/sda2 rw
@@ -28,7 +27,6 @@ it('each writable local disk is flushed once, and no path leads to or through a 
   expect(localMountPoints('')).toEqual(['/']);
 });
 
-// i[verify app.flushed]
 it('a vanished mount point does not fail the flush', async () => {
   const directory = temporaryDirectory();
   const script = `#!/bin/sh\necho "$*" >>${directory}/calls\nshift\nls -d "$@"\n`;

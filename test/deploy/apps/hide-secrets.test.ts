@@ -13,7 +13,6 @@ function copy(found: string, wanted: string | null, ...secrets: string[]): strin
   return copyWithoutSecrets(Buffer.from(found), { secrets, wanted: next }).toString();
 }
 
-// i[verify app.secret-forms]
 describe('hidden text', () => {
   it('shows no piece of two secrets that overlap', () => {
     expect(hideSecrets('x kereru-totara-rimu x', ['kereru-totara', 'totara-rimu'])).toBe('x [secret] x');
@@ -56,7 +55,6 @@ describe('hidden text', () => {
   });
 });
 
-// i[verify app.earlier-secrets]
 describe('the copy of a file', () => {
   it('keeps all that a person wrote, also bytes that are no text', () => {
     const found = Buffer.from('# caf\xe9\nA="old\\$1"\nB=2\n', 'latin1');

@@ -14,7 +14,6 @@ describe('kept output', () => {
     expect(keep(['abc', 'de', 'fgh'], 8)).toEqual({ output: 'abcdefgh', outputTruncated: false });
   });
 
-  // i[verify app.output]
   it('keeps the same beginning and end for any division into chunks', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 60 });
     const property = fc.property(sizes, fc.integer({ min: 1, max: 20 }), (lengths, half) => {
@@ -35,7 +34,6 @@ describe('kept output', () => {
     fc.assert(property);
   });
 
-  // i[verify app.output]
   it('shows no part of a secret, wherever the cut goes through it', () => {
     const secret = 'S€CRÉTQXZ';
     for (let before = 0; before < 60; before += 1) {
@@ -44,7 +42,6 @@ describe('kept output', () => {
     }
   });
 
-  // i[verify app.output]
   it('shows no secret as JSON, and none of its lines', () => {
     const secret = '-----BEGIN KEY-----\nMIIEvQIBADAN"Bgkq\n-----END KEY-----\n';
     const { output } = keep([JSON.stringify({ key: secret }), '\nline MIIEvQIBADAN"Bgkq\n'], 4_096, [secret]);

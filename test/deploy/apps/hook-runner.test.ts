@@ -87,7 +87,6 @@ async function until(isTrue: () => boolean): Promise<void> {
 const untilDead = (pid: number): Promise<void> => until(() => !isAlive(pid));
 
 describe('what a command sees', () => {
-  // i[verify app.environment]
   it("receives only harmless variables of the node's environment", async () => {
     const environment = {
       PATH: process.env.PATH,
@@ -111,7 +110,6 @@ describe('what a command sees', () => {
     ]);
   });
 
-  // i[verify app.no-shell]
   it('receives its arguments unchanged, without a shell', async () => {
     const directory = temporaryDirectory();
     const argument = `$(touch ${directory}/made) \`touch ${directory}/made\`; touch ${directory}/made\n*"'`;
@@ -141,7 +139,6 @@ describe('input', () => {
     createHookRunner({ clock: systemClock, environment: process.env, node: 'input', memoryDirectory });
   const scripts = ['true', 'exec <&-; true', 'head -c 1 >/dev/null'];
 
-  // i[verify app.stdin]
   it.each(memories.flatMap((memory) => scripts.map((script) => [memory, script] as const)))(
     'may be left unread, with memory at %s: %s',
     async (memory, script) => {
@@ -153,7 +150,6 @@ describe('input', () => {
     },
   );
 
-  // i[verify app.stdin]
   it.runIf(isLinux)('can be opened by its name, and was never on a disk', async () => {
     const script = 'cat /dev/stdin; readlink /proc/self/fd/0';
     const { output } = await endOf(
@@ -163,7 +159,6 @@ describe('input', () => {
     expect(output).toMatch(/^\{"a":1\}\n\/dev\/shm\/grove-[0-9a-f]{48} \(deleted\)\n$/);
   });
 
-  // i[verify app.stdin]
   it.each(memories)('arrives whole, whatever its size, with memory at %s', async (memory) => {
     const stdin = new Uint8Array(5_000_000).fill(0x61);
     expect((await endOf(withMemory(memory), shell('wc -c', { stdin }))).output.trim()).toBe('5000000');
@@ -173,7 +168,6 @@ describe('input', () => {
 describe('a command that cannot start', () => {
   const failureOf = async (run: HookRun): Promise<Heard> => listen(openRunner(), run).over;
 
-  // i[verify app.start-failure]
   it('is told apart: no program, no right, no interpreter, no directory', async () => {
     const directory = temporaryDirectory();
     const script = join(directory, 'hook');
@@ -192,7 +186,6 @@ describe('a command that cannot start', () => {
     expect(await failureOf(elsewhere)).toMatchObject(of('bad_directory', /missing does not exist/));
   });
 
-  // i[verify app.start-failure]
   it('is called missing also when a directory of PATH is closed to the node', async () => {
     const directory = temporaryDirectory();
     mkdirSync(join(directory, 'closed'), { mode: 0o400 });
@@ -202,7 +195,6 @@ describe('a command that cannot start', () => {
       expect(await failureOf(hookRun({ command: [name], environment }))).toMatchObject({ failure: { kind } });
   });
 
-  // i[verify app.start-bounds]
   it('is refused when it has too many variables, instead of losing some', async () => {
     const environment = Object.fromEntries(
       Array.from({ length: 300 }, (_, index) => [`PARAM_${index}`, 'x'.repeat(4_096)]),
@@ -212,7 +204,6 @@ describe('a command that cannot start', () => {
     });
   });
 
-  // i[verify app.start-bounds]
   it('is none of an app with all params, and with values that fill a payload', async () => {
     const names = Array.from({ length: appParamsMax }, (_, index) => `p${'x'.repeat(58)}${1_000 + index}`);
     const largest = 'x'.repeat(hookVariableBytesMax);
@@ -252,7 +243,6 @@ describe('a command that cannot start', () => {
 });
 
 describe('a command without an end', () => {
-  // i[verify app.time-limit]
   it('is killed when it ignores SIGTERM, with all of its group', async () => {
     const { runner, ready } = patientRunner();
     const script = `trap '' TERM; sleep 600 & echo $!; : > ${ready}; while :; do sleep 1; done`;
@@ -261,7 +251,6 @@ describe('a command without an end', () => {
     await untilDead(Number(end.output));
   });
 
-  // i[verify app.time-limit]
   it('has failed when it exits with 0 after its time limit', async () => {
     const { runner, ready } = patientRunner();
     const script = `trap 'exit 0' TERM; sleep 600 & : > ${ready}; wait`;
@@ -271,7 +260,6 @@ describe('a command without an end', () => {
     });
   });
 
-  // i[verify app.cancel]
   it('is stopped by a cancel', async () => {
     const runner = openRunner();
     const { started, cancel, heard } = listen(runner, shell('sleep 600'));
@@ -283,7 +271,6 @@ describe('a command without an end', () => {
 });
 
 describe('a command that nothing ends', () => {
-  // i[verify app.time-limit]
   it('a process that SIGKILL cannot end does not delay the end of its run', async () => {
     const manual = new ManualClock();
     const clock = stepped(manual);
@@ -310,7 +297,6 @@ describe.runIf(isLinux)('a command that forks away', () => {
   /** One process in a new session. It stops itself, because a process that is just starting `sleep` shows no environment. */
   const away = (ready: string) => `setsid sh -c ': > ${ready}; kill -STOP $$'`;
 
-  // i[verify app.left-behind]
   it('ends although the process it left holds its output open; that process lives on and is reported', async () => {
     const { runner, ready } = patientRunner();
     const end = await endOf(runner, shell(`${away(ready)} & echo $!; exit 0`));
@@ -324,14 +310,12 @@ describe.runIf(isLinux)('a command that forks away', () => {
     await untilDead(pid);
   });
 
-  // i[verify app.left-behind]
   it("kills background processes of the command's own group", async () => {
     const end = await endOf(openRunner(), shell('sleep 600 >/dev/null 2>&1 </dev/null & echo $!; exit 0'));
     expect(end).toMatchObject({ exitCode: 0, leftBehind: true });
     await untilDead(Number(end.output));
   });
 
-  // i[verify app.left-behind]
   it('leaves a daemon alone that closed all output', async () => {
     const { runner, ready } = patientRunner();
     const end = await endOf(runner, shell(`${away(ready)} >/dev/null 2>&1 </dev/null & echo $!; exit 0`));
@@ -346,7 +330,6 @@ describe.runIf(isLinux)('a command that forks away', () => {
     }
   });
 
-  // i[verify app.time-limit]
   it('ends after the time limit even if a background process keeps the output open', async () => {
     const { runner, ready } = patientRunner();
     const script = `setsid sh -c 'echo $$; : > ${ready}; kill -STOP $$' & sleep 600`;
@@ -355,7 +338,6 @@ describe.runIf(isLinux)('a command that forks away', () => {
     await untilDead(Number(end.output));
   });
 
-  // i[verify app.leftover]
   it('is found after the node that started it has gone, wherever it went', async () => {
     const ready = join(temporaryDirectory(), 'ready');
     // Three shells, each the child of the one before, so all exist once the last has made the file.
@@ -391,7 +373,6 @@ describe.runIf(isLinux)('a command that forks away', () => {
 });
 
 describe('a command that prints without end', () => {
-  // i[verify app.output]
   it('is kept to the bound, and leaves the node free', async () => {
     let pauses = 0;
     const clock: typeof systemClock = {

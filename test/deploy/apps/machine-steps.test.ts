@@ -75,7 +75,6 @@ function machine(fields: (at: (name: string) => string) => object) {
   };
 }
 
-// i[verify app.daemon-reload]
 describe('systemd is reloaded', () => {
   const withDropIn = (at: (name: string) => string) => ({
     render: [
@@ -121,7 +120,6 @@ describe('systemd is reloaded', () => {
   });
 });
 
-// i[verify app.stop-first]
 describe('a unit whose file is deleted', () => {
   async function running({ unit = 'job.service', confirm = false } = {}) {
     const made = machine((at) => ({
@@ -183,7 +181,6 @@ describe('a unit whose file is deleted', () => {
   });
 });
 
-// i[verify app.flushed]
 it("prepare is done only when the disks have its work, and a system app's change waits for them too", async () => {
   const { at, prepare, change } = machine((path) => ({
     user: 'root',
@@ -198,7 +195,6 @@ it("prepare is done only when the disks have its work, and a system app's change
   expect(await change({})).toMatchObject({ failure: null, remarks: [message] });
 });
 
-// i[verify app.start-bounds]
 it('a command gets every value, or the change fails and says why', async () => {
   const names = Array.from({ length: 16 }, (_, index) => `list${index}`);
   const { change } = machine(() => ({

@@ -23,7 +23,6 @@ beforeEach(() => {
   return remove;
 });
 
-// i[verify deploy.new]
 describe('apps new', () => {
   it('writes an app on which check has no remark, and the schema that its first line names', async () => {
     await create('shop');
@@ -113,7 +112,6 @@ describe('apps new', () => {
   });
 });
 
-// i[verify deploy.schema]
 describe('the JSON Schema', () => {
   it.each([
     ['params: [{name: port, default_value: 8080}]', true],
@@ -145,7 +143,6 @@ describe('the JSON Schema', () => {
   });
 });
 
-// i[verify check.notes]
 it.each(['web.yaml', 'params.yaml'])('check %s notes a template that is the name of a file', async (file) => {
   const render = '[{template: site.conf.j2, target: /etc/site.conf}]';
   writeFileSync(at('web.yaml'), `{app: web, user: root, confirm: false, render: ${render}}`);

@@ -6,7 +6,6 @@ import { restartsOneOf } from '../../../src/deploy/apps/host/own-restart.ts';
 import { temporaryDirectory } from './fixture.ts';
 
 describe('a command', () => {
-  // i[verify app.own-restart]
   it.each([
     ['/usr/bin/systemctl', 'restart', 'seedlingd.service'],
     ['systemctl', '--no-block', 'try-restart', 'seedlingd'],
@@ -15,7 +14,6 @@ describe('a command', () => {
     expect(restartsOneOf(['seedlingd', 'grove'], command, '')).toBe(true);
   });
 
-  // i[verify app.own-restart]
   it('asks for a restart of the node in a script that it names, by its path or as a program', () => {
     const directory = temporaryDirectory();
     const script = join(directory, 'configure');
@@ -28,7 +26,6 @@ describe('a command', () => {
     expect(asks(['other'])).toBe(false);
   });
 
-  // i[verify app.own-restart]
   it.each([
     ['systemctl', 'restart', 'nginx'],
     ['systemctl', 'status', 'seedlingd'],

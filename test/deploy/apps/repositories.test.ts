@@ -29,7 +29,6 @@ function written(fields: string, content: string | Buffer = key) {
   };
 }
 
-// i[verify app.repositories]
 it.each([
   ['binary', key],
   ['armoured', armoured],
@@ -41,7 +40,6 @@ it.each([
   expect(appDefinitionSchema.parse(definitionToJson(definition))).toEqual(definition);
 });
 
-// i[verify app.debconf]
 it.each([
   ['a page in place of the key', vendor, '<html>', 'public key'],
   ['half a key', vendor, key.subarray(0, 20), 'public key'],

@@ -18,7 +18,6 @@ function sealed(directory: string, value = 'hunter2'): string {
 }
 
 describe('the key file', () => {
-  // i[verify app.secrets-at-rest]
   it('is made when the first secret is sealed, for the node’s user only, and used again', () => {
     const directory = temporaryDirectory();
     const path = join(directory, secretKeyFileName);
@@ -32,7 +31,6 @@ describe('the key file', () => {
     expect(readFileSync(path)).toEqual(key);
   });
 
-  // i[verify app.secrets-at-rest]
   it.each([0o640, 0o604, 0o620])('is refused with mode %o, for sealing and for opening', (mode) => {
     const directory = temporaryDirectory();
     const text = sealed(directory);
@@ -45,7 +43,6 @@ describe('the key file', () => {
     expect(openSecretBox(directory).seal('x', place)).toEqual(refused);
   });
 
-  // i[verify app.secrets-at-rest]
   it('distinguishes a missing and a different key file, and replaces a damaged one at the next seal', () => {
     const directory = temporaryDirectory();
     const path = join(directory, secretKeyFileName);

@@ -54,7 +54,6 @@ describe('a definition', () => {
   });
 });
 
-// i[verify app.given-away]
 describe('check, for a source that has an owner', () => {
   function check(command: string) {
     const place = temporaryDirectory();
@@ -90,7 +89,6 @@ describe('check, for a source that has an owner', () => {
     expect(await check(command)).toMatchObject({ exitCode: 0 });
   });
 
-  // i[verify app.root-migration]
   it('notes a migrate without user, until it has the printed user or root', async () => {
     const { exitCode, stderr } = await check('{command: [npm, run, migrate], working_directory: /srv/shop}');
     const cure = '{command: ["npm","run","migrate"], working_directory: "/srv/shop", user: www-data}';

@@ -12,7 +12,6 @@ function rendered(template: string, values: AppValues) {
   return result.value.bytes === undefined ? result.value.text : Buffer.from(result.value.bytes);
 }
 
-// i[verify app.template-lists]
 it.each([
   ['{{#hosts}}\nserver {{.}}\n{{/hosts}}\n', 'server a\nserver b c\n'],
   ['{{#hosts}}{{. | json}}{{#fast?}}={{. | url}}{{/fast?}};{{/hosts}}', '"a"=a;"b c"=b%20c;'],
@@ -35,7 +34,6 @@ it('nested lists that write nothing are bounded too', () => {
   expect(rendered('{{#many}}{{.}}{{#blank}}{{.}}{{/blank}}{{/many}}', values)).toContain('repeat too often');
 });
 
-// i[verify app.template-flags]
 it('a section tests a flag, and a plain section still takes "false" for a value', () => {
   const flags = ['true', 'True', 'yes', 'ON', '1', 'false', 'no', '0', '10', '', null];
   const template = '{{#flag?}}+{{/flag?}}{{^flag?}}-{{/flag?}}';
@@ -43,7 +41,6 @@ it('a section tests a flag, and a plain section still takes "false" for a value'
   expect(rendered('{{#flag}}+{{/flag}}', { flag: 'false' })).toBe('+');
 });
 
-// i[verify app.template-binary]
 it('from-base64 writes exactly the bytes, and refuses other text', () => {
   const bytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
   const data = bytes.toString('base64').replace(/.{76}/g, '$&\n');
@@ -53,7 +50,6 @@ it('from-base64 writes exactly the bytes, and refuses other text', () => {
     expect(rendered('{{data | from-base64}}', { data: wrong })).toContain('is not base64');
 });
 
-// i[verify app.secret-forms]
 it('a secret is hidden in its decoded form', () => {
   expect(hideSecrets('key hunter2', [btoa('hunter2')])).toBe('key [secret]');
   const key = Buffer.from([0xff, 0, 0xfe, 1, 0x80]);
@@ -70,7 +66,6 @@ const users = [
   '',
 ].join('\n');
 
-// i[verify app.template-records] i[verify app.template-separators]
 it.each([
   ['[{{#users}}{{.name | json}}{{^-last}}, {{/-last}}{{/users}}]', '["ana", "bo b"]'],
   ['{{#hosts}}{{.}}{{^-last}},{{/-last}}{{#-last}};{{/-last}}{{/hosts}}', 'a,b;'],
@@ -101,7 +96,6 @@ it.each([
   expect(rendered(template, { users, hosts: 'a\nb\n\n', broken: '{name: ana}' })).toEqual(text);
 });
 
-// i[verify app.template-records]
 it('a secret list makes its file private, and each of its fields is hidden', () => {
   const template = '{{#peers}}psk={{.psk | url}}{{/peers}}';
   const peers = '{"psk":"top/secret"}';
@@ -112,7 +106,6 @@ it('a secret list makes its file private, and each of its fields is hidden', () 
   });
 });
 
-// i[verify app.template-records]
 it('"no", "false", "off" and 0 are false in a field used only as a condition, but not in a field that is printed', () => {
   const users = ['no', 'False', 'OFF', 0, '0', 'yes', 'wheel', [0]]
     .map((sudo) => JSON.stringify({ name: '+', sudo }))

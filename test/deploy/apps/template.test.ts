@@ -75,7 +75,6 @@ describe('a template', () => {
     });
   });
 
-  // i[verify app.template-names]
   it.each([
     ['a\n{{pott}}', 'template 2: {{pott}}: the app has no param pott: did you mean port?'],
     ['{{#pott}}{{/pott}}', 'template 1: {{#pott}}: the app has no param pott: did you mean port?'],
@@ -110,7 +109,6 @@ describe('a template', () => {
     expect(`${problem?.kind} ${problem?.line}: ${problem?.message}`).toBe(refused);
   });
 
-  // i[verify app.template-names]
   it('is refused where a value is missing, also in a part that other values leave out', () => {
     expect(refusal('x\n{{port}}', { port: null })).toBe(
       'value 2: {{port}}: port has no value: set one, or write {{#port}}…{{/port}} around what needs it',
@@ -120,7 +118,6 @@ describe('a template', () => {
     );
   });
 
-  // i[verify app.template-braces]
   it.each(['{{ $labels.instance }}', '{{ item | upper }}', '{{#each items}}', '{{.Name}}'])(
     'is told how to keep the braces of another program: %s',
     (foreign) => {
@@ -129,7 +126,6 @@ describe('a template', () => {
     },
   );
 
-  // i[verify app.template-line-ends]
   it('can ask for CRLF, which leaves the line breaks between the quotes of a helper alone', () => {
     expect(rendered('{{%crlf}}\n[main]\r\n{{{pem}}}\n{{pem | shell}}\n', { pem: 'a\nb' })).toBe(
       "[main]\r\na\r\nb\r\n'a\nb'\r\n",
@@ -139,7 +135,6 @@ describe('a template', () => {
     );
   });
 
-  // i[verify app.template-line-ends]
   it.each([
     [null, 'a\nb\n'],
     ['old\n', 'a\nb\n'],
@@ -171,7 +166,6 @@ describe('a template', () => {
 });
 
 describe('a value in a file', () => {
-  // i[verify app.template-values]
   it.each(['a\nb', 'a\rb', 'a\0b', '\u001b[2J', 'a\u0085b', 'a\u2028b', '\t', '\u007f'])(
     'that would break its line is refused without being shown: %j',
     (value) => {
@@ -190,7 +184,6 @@ describe('a value in a file', () => {
 
   const texts = fc.oneof(fc.constantFrom(...hostile), fc.string({ unit: 'binary', maxLength: 60 }));
 
-  // i[verify app.template-helpers]
   it('quotes any value as a single shell word', () => {
     const read = (value: string): string =>
       execFileSync('/bin/sh', {
@@ -208,7 +201,6 @@ describe('a value in a file', () => {
     expect(refusal('{{v-v | shell}}', { 'v-v': 'a\0b' })).toContain('has a NUL');
   });
 
-  // i[verify app.template-helpers]
   it('is one variable of an environment file, or refused', () => {
     fc.assert(
       fc.property(texts, (value) => {
@@ -225,7 +217,6 @@ describe('a value in a file', () => {
     );
   });
 
-  // i[verify app.template-helpers]
   it('is a string of JSON and of YAML, on one line', () => {
     fc.assert(
       fc.property(texts, (value) => {
@@ -237,7 +228,6 @@ describe('a value in a file', () => {
     );
   });
 
-  // i[verify app.template-helpers]
   it('is one parameter of nginx, or refused', () => {
     const nginx = (value: string): string => refusalOr('{{v-v | nginx}}', value);
     expect(nginx('a b;{}"\\')).toBe('"a b;{}\\"\\\\"');

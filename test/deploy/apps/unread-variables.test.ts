@@ -14,7 +14,6 @@ function warnings(...command: readonly string[]): readonly string[] {
 }
 
 describe('a command that names a variable', () => {
-  // i[verify app.unread-variable]
   it.each([
     [['/bin/echo', '$NEW_VALUE'], `sh -c '/bin/echo "$NEW_VALUE"'`],
     [['/bin/echo', 'port: $PARAM_PORT', 'a b'], `sh -c '/bin/echo "port: $PARAM_PORT" '\\''a b'\\'''`],
@@ -22,14 +21,12 @@ describe('a command that names a variable', () => {
     expect(warnings(...command)).toEqual([expect.stringContaining(form)]);
   });
 
-  // i[verify app.unread-variable]
   it('names a home directory in vain, and is warned of too', () => {
     expect(warnings('/bin/cp', '~/motd', '/etc/motd')).toEqual([
       'no shell reads this command, so ~/motd stays as it is written. Write the whole path',
     ]);
   });
 
-  // i[verify app.unread-variable]
   it.each([
     [['sh', '-c', 'echo $NEW_VALUE']],
     [['/usr/bin/env', 'bash', '-c', 'echo $NEW_VALUE']],

@@ -5,7 +5,6 @@ import { expect, it } from 'vitest';
 import { operatedNode } from '../../daemon/secret-nodes.ts';
 import { helperPlace, ownUser } from './helper-fixture.ts';
 
-// i[verify app.template-binary]
 it('a binary file is refused as a value, and through base64 is written, put back and repaired', async () => {
   const place = helperPlace();
   const [target, source] = [join(place.work, 'logo'), join(place.work, 'source')];

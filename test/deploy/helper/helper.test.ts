@@ -77,7 +77,6 @@ describe('a caller of the helper', () => {
     install();
   });
 
-  // i[verify helper.requests] i[verify helper.values]
   it.each([
     ['another app', { app: 'other' }, 'has no system app other'],
     ['an app without user', { app: 'plain' }, 'has no system app plain'],
@@ -98,7 +97,6 @@ describe('a caller of the helper', () => {
     expect(readdirSync(place.work)).toEqual([]);
   });
 
-  // i[verify helper.values]
   it('cannot pass an unfit value in an undo, a probe or as an old value', async () => {
     const values = { size: 'x' };
     const undo = { method: 'undo', ...task, reason: 'undo', groveSeq: null, changes: [], values };
@@ -108,7 +106,6 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('ran'), 'utf8')).toBe('>1\n');
   });
 
-  // i[verify helper.values]
   it('gets a change undone without its last good values when they do not fit the new definition', async () => {
     await ask(change);
     install({ params: [{ name: 'size', pattern: '[a-z]+' }], confirm: true });
@@ -126,7 +123,6 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('ran'), 'utf8')).toMatch(/^x>$/m);
   });
 
-  // i[verify helper.bounds]
   it.each([
     ['is no JSON', () => 'hello\n'],
     ['is no order', () => '{"type":"exec"}\n'],
@@ -150,7 +146,6 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('web.conf'), 'utf8')).toBe('yes');
   });
 
-  // i[verify helper.no-contents]
   it('learns that a file differs, and not what is in it', async () => {
     writeFileSync(path('web.conf'), 'private words');
     const answer = await ask({ method: 'compare', ...task, values: { size: '1' }, remembers: false });
@@ -158,7 +153,6 @@ describe('a caller of the helper', () => {
     expect(JSON.stringify(answer)).not.toContain('private words');
   });
 
-  // i[verify helper.install-once]
   it('gets install run once, until the definition was taken away', async () => {
     const fields = { install: shell('echo installed >> ran') };
     install(fields);
@@ -175,7 +169,6 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('ran'), 'utf8')).toBe('installed\ninstalled\n');
   });
 
-  // i[verify helper.install-once]
   it('gets no second install while the command of a cancelled one still runs', async () => {
     const awaitsGo = 'for i in $(seq 200); do test -e go && break; sleep 0.05; done';
     install({ install: shell(`trap '' TERM; echo began >> ran; ${awaitsGo}`) });
@@ -218,7 +211,6 @@ describe('a caller of the helper', () => {
     expect(steps).toEqual(['command', 'command']);
   });
 
-  // i[verify helper.forget]
   it('cannot drop the last good files while the definition is installed or has a mistake', async () => {
     await ask(change);
     install({ confirm: true });
@@ -231,7 +223,6 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('web.conf'), 'utf8')).toBe('1');
   });
 
-  // i[verify helper.install-once]
   it('gets no other command run before install has succeeded', async () => {
     install({ install: shell('test -e may && echo installed >> ran') });
     const undo = {
@@ -249,14 +240,12 @@ describe('a caller of the helper', () => {
     expect(readFileSync(path('ran'), 'utf8')).toBe('installed\n>\n');
   });
 
-  // i[verify helper.definitions]
   it.each(['web.json', '.'])('is refused while others can write %s of the definitions', async (name) => {
     chmodSync(join(place.apps, name), 0o777);
     expect(await ask(change)).toEqual(refused('other users can write'));
     expect(readdirSync(place.work)).toEqual([]);
   });
 
-  // i[verify helper.trusted-paths]
   it.each([
     ['a target', () => ({ render: [{ target: path('open/web.conf'), template: 'x' }] })],
     ['a target behind a link', () => ({ render: [{ target: path('link/web.conf'), template: 'x' }] })],
@@ -281,7 +270,6 @@ describe('a caller of the helper', () => {
     );
   });
 
-  // i[verify helper.trusted-paths]
   it.skipIf(!isRoot)("follows root's link in a directory like /tmp, and not another user's", async () => {
     chmodSync(place.work, 0o1777);
     mkdirSync(path('real'), { mode: 0o755 });

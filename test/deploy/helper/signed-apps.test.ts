@@ -581,7 +581,6 @@ describe('a signed app', () => {
     await followed();
     await assign(signed('three', { window, diagnose: ['true'] }));
     expect((await attempt('rollout', '--wait')).exitCode).toBe(6);
-    // i[verify window.diagnose]
     expect((await attempt('diagnose', 'web', '--on', node.fingerprint)).stderr).toContain(
       'waits for its window',
     );
@@ -600,7 +599,6 @@ describe('a signed app', () => {
     expect([row(), runs()]).toEqual([null, ['one 1', 'one 1', 'two 2', 'one 1', 'tried 1', 'one 1']]);
   });
 
-  // i[verify window.diagnose]
   it('says that a definition with diagnose waits while its trial is displaced', async () => {
     const { assign, followed, attempt, node } = await start();
     const closed = new Date(Date.now() + 3 * 86_400_000).toUTCString().slice(0, 3);

@@ -34,7 +34,6 @@ function clientOf({ path }: { readonly path: string }) {
   return { clock, news, client };
 }
 
-// i[verify helper.silent]
 it('the leader, doctor and diagnose name a silent helper, and no app is blamed', async () => {
   const front = socketFor({
     confirm: { command: ['/bin/true'], every: '100ms', for: '0s', within: '2s' },
@@ -75,7 +74,6 @@ it('the leader, doctor and diagnose name a silent helper, and no app is blamed',
   expect(await site.run('events')).not.toContain('AppUnhealthy');
 });
 
-// i[verify helper.silent]
 it('a helper whose command runs for long is not silent', async () => {
   const front = socketFor({ diagnose: ['/usr/bin/tail', '-f', '/dev/null'] });
   const { clock, news, client } = clientOf(front);

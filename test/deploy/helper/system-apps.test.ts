@@ -54,7 +54,7 @@ beforeEach(() => {
 });
 
 describe.skipIf(!isRoot)('root', () => {
-  // g[verify change.undo-prepare] i[verify helper.last-good]
+  // g[verify change.undo-prepare]
   it('gets the last good prepare back when that of a new definition installs a bad program', async () => {
     await start();
     const apply = (program: string) => {
@@ -80,7 +80,6 @@ describe.skipIf(!isRoot)('root', () => {
     expect(written()).toBe('good\n');
   });
 
-  // i[verify ctl.system-app] i[verify app.template-beside]
   it('installs, changes and removes a system app, which needs none of its source files', async () => {
     await start();
     expect(await local('apps', 'apply', writeSource('size {{size}}\n'))).toMatchObject(done);
@@ -97,7 +96,6 @@ describe.skipIf(!isRoot)('root', () => {
     expect(readdirSync(place.apps)).toEqual([]);
   });
 
-  // i[verify app.open-secret]
   it('is told when the directory no longer hides a secret of a system app', async () => {
     const node = await start();
     const codes = () => node.control.status().problems.map(({ code }) => code);
@@ -113,7 +111,6 @@ describe.skipIf(!isRoot)('root', () => {
     await expect.poll(codes, { timeout: 30_000 }).toContain('secret-readable');
   });
 
-  // i[verify ctl.system-app]
   it('leaves nothing installed that the node refuses', async () => {
     await start();
     await local('apps', 'apply', writeSource('one'));
@@ -126,7 +123,6 @@ describe.skipIf(!isRoot)('root', () => {
     expect(readdirSync(place.apps).sort()).toEqual(['web.templates', 'web.yaml']);
   });
 
-  // i[verify ctl.system-diff]
   it('sees the lines that differ and would change, without secrets', async () => {
     const { served } = await start();
     const file = writeSource('size {{size}}\n');
@@ -146,7 +142,6 @@ describe.skipIf(!isRoot)('root', () => {
   });
 });
 
-// i[verify daemon.system-apps] i[verify apps.system-installed] i[verify apps.system-local]
 it('a node applies what was installed by hand, and lets nobody over the network replace or remove it', async () => {
   place.install({ app: 'web', user: ownUser, render: [{ target: target(), template: 'by hand' }] });
   place.install({ app: 'wrong', user: ownUser, rendre: [] });
@@ -174,7 +169,6 @@ it('a node applies what was installed by hand, and lets nobody over the network 
   expect(existsSync(join(place.apps, 'web.json'))).toBe(true);
 });
 
-// i[verify daemon.system-apps]
 it('an ordinary app of apps_dir in the same directory needs no file that only root can write', async () => {
   place.install({ app: 'web', render: [{ target: target(), template: 'ordinary' }] });
   chmodSync(join(place.apps, 'web.json'), 0o664);
@@ -189,7 +183,6 @@ it('an ordinary app of apps_dir in the same directory needs no file that only ro
   expect(node.control.status().problems.map(({ code }) => code)).not.toContain('definition-refused');
 });
 
-// i[verify helper.user]
 it("a node of the app's user needs no helper, and has the same rules for paths", async () => {
   await start({ hasHelper: false });
   const file = writeSource('size {{size}}\n');
@@ -201,7 +194,6 @@ it("a node of the app's user needs no helper, and has the same rules for paths",
   expect(readdirSync(place.apps)).toEqual([]);
 });
 
-// i[verify app.sandbox-named]
 describe('in the sandbox', () => {
   const advice = /sandbox.*`user: root`/;
 

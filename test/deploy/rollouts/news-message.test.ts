@@ -9,7 +9,6 @@ function messageOf(sender: string, findings: readonly Finding[]): string {
   return newsMessage(sender, { greets: false, alarms, allClears: new Map(), aborted: [] });
 }
 
-// i[verify notify.message]
 it.each(['clinic-', '診療所'.repeat(20)])(
   'fits 2,000 findings of members like %s into one message, and counts the rest',
   (label) => {
@@ -30,7 +29,6 @@ it.each(['clinic-', '診療所'.repeat(20)])(
   },
 );
 
-// i[verify notify.message]
 it('puts many members with the same finding in one line', () => {
   const message = messageOf(
     'office',
@@ -39,7 +37,6 @@ it('puts many members with the same finding in one line', () => {
   expect(message.split('\n')[1]).toMatch(/^200 members are off \(site-100, .* and 190 more\)\.$/);
 });
 
-// i[verify notify.harmless]
 it.each([
   '@everyone',
   '<!channel>',

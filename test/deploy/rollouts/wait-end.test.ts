@@ -73,7 +73,6 @@ const versions: readonly (readonly [string, WaitEnd | null, Wait, Record<number,
   ['a prepare that exits with 79', 'failed', {}, { 0: prepare(1), 9: prepare(2) }],
 ];
 
-// i[verify ctl.wait] i[verify ctl.wait-change] i[verify ctl.wait-check] i[verify ctl.wait-retried]
 it.for(versions)('for %s, the end of the wait is %s', ([, end, wait, polls]) => {
   let state: WaitState<WatchedMember> | undefined;
   for (const [seconds, poll] of Object.entries(polls)) {
@@ -119,7 +118,6 @@ const trials: readonly (readonly [string, WaitEnd | null, Wait, { promotes?: tru
   ['waiting', 'unpromoted', { promote: true }, { isClosed: true }],
 ];
 
-// i[verify ctl.trial-wait]
 it.for(trials)(
   'after an hour, a trial that is %s gives the end %s, with %j and %j',
   ([state, end, wait, facts]) => {

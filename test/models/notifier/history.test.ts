@@ -22,7 +22,6 @@ type Thing = (typeof things)[number];
 const seeds = Array.from({ length: isLongRun ? 8 : 1 }, (_, index) => index + 1);
 const hours = isLongRun ? 12 : 4;
 
-// i[verify notify.findings] i[verify notify.grace] i[verify notify.all-clear] i[verify notify.together]
 it.each(seeds)(
   'a random history with seed %d has no missed, false or repeated message',
   { timeout: hours * 60_000 },

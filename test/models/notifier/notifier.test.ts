@@ -3,5 +3,4 @@
 import { checkModel } from '../check-model.ts';
 import { notifierModel } from './notifier-model.ts';
 
-// i[verify notify.retry]
 checkModel(notifierModel);

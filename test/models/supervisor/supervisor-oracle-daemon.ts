@@ -2,7 +2,6 @@
 import { demand } from '../model.ts';
 import type { DaemonActor, Step, SupervisorMemory } from './supervisor-memory.ts';
 
-// i[verify daemon.actors] i[verify daemon.actors-fail]
 /** The actor after this step. `next` is the rest of the memory after it. */
 export function judgeDaemonActor(next: SupervisorMemory, { event, rows, after }: Step): DaemonActor | null {
   const actor = actorAfter(next.daemonActor, event);

@@ -17,7 +17,6 @@ export function beginTokenJoin(first: Outputs): TokenMemory {
   return check({ step: 'read', failures: 0, refusals: 0, isOverdue: false }, first, []);
 }
 
-// i[verify daemon.join] i[verify library.warnings]
 export function judgeTokenJoin(before: TokenMemory, step: Happening<TokenJoinEvent>): TokenMemory {
   const { event } = step;
   switch (event.type) {

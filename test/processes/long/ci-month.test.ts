@@ -159,7 +159,6 @@ describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
     expect(await green('north-1', 'own', 'v2')).toContain('No app follows the change of motto');
   });
 
-  // i[verify settings.exit-code]
   it('is red for a commit that is reverted during its bake time, and green for a preview and for the revert', async () => {
     file.set.release = 'regretted';
     const regretted = job(4, { bake: '1h' });
@@ -171,7 +170,6 @@ describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
     expect(await regretted).toContain('was aborted');
   });
 
-  // i[verify ctl.apply-turns]
   it('is green for two merges at once', async () => {
     file.set.release = 'v3';
     // The second job must reach the leader within this time, also on a busy machine.

@@ -41,7 +41,6 @@ describe('a value', () => {
     ]);
   });
 
-  // i[verify app.value-kinds]
   it.each(oneLine)('of kind %s is one line', (kind) => {
     for (const value of ['', 'kia ora', '$(id) `id` "\'\\', '\u202eabc', 'ā'.repeat(100)])
       expect(paramValueProblem(kind, value)).toBeNull();
@@ -49,7 +48,6 @@ describe('a value', () => {
       expect(paramValueProblem(kind, value)).toMatch(/line break or a control character/);
   });
 
-  // i[verify app.value-kinds]
   it('of kind multiline has lines and tabs, and no other control characters', () => {
     for (const value of ['', 'a\n\tb\n', 'a\r\nb\r\n', '\u2028'])
       expect(paramValueProblem('multiline', value)).toBeNull();
@@ -57,7 +55,6 @@ describe('a value', () => {
       expect(paramValueProblem('multiline', value)).toMatch(/control character/);
   });
 
-  // i[verify app.value-kinds]
   it('of kind email is one address', () => {
     for (const value of ['a@b', 'ops+x@clinic.example.org', "o'neil@a-b.nz"])
       expect(paramValueProblem('email', value)).toBeNull();
@@ -78,7 +75,6 @@ describe('a value', () => {
       expect(paramValueProblem('email', value)).toMatch(/^is no email address/);
   });
 
-  // i[verify app.value-kinds]
   it.each(paramKinds)('of kind %s is well-formed and has a bound in bytes', (kind) => {
     expect(paramValueProblem(kind, 'a\ud800')).toMatch(/half a character/);
     expect(paramValueProblem(kind, 'x'.repeat(paramValueBytesMax + 1))).toMatch(/longer than 65536 bytes/);
@@ -88,7 +84,6 @@ describe('a value', () => {
     if (kind !== 'email') expect(paramValueProblem(kind, 'ā'.repeat(paramValueBytesMax / 2))).toBeNull();
   });
 
-  // i[verify app.value-kinds]
   it('is never part of the refusal', () => {
     for (const kind of paramKinds)
       expect(paramValueProblem(kind, 'hunter2\0') ?? '').not.toContain('hunter2');

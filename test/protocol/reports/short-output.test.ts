@@ -42,7 +42,6 @@ it('a long error keeps its beginning and whole characters, and leaves room for t
   expect(errorExcerpt(`Error: ${'ä'.repeat(999)}\ngiving up`, 300)).toMatch(/^Error: ä+…ä+\ngiving up$/);
 });
 
-// i[verify ctl.failures]
 it('a log loses the messages that it repeats or that are shown elsewhere, whatever their times', () => {
   const log = ['no table', 'disk low', 'no table', 'disk low'].map(
     (message, second) => `Jan  4 10:00:0${second} shop menu[7]: ${message}`,

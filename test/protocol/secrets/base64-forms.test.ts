@@ -4,7 +4,6 @@ import { hideSecrets } from '../../../src/protocol/index.ts';
 const secret = 'Zq81?>xKv0~ü';
 const encoded = (text: string, encoding: BufferEncoding) => Buffer.from(text).toString(encoding);
 
-// i[verify app.secret-forms]
 it.each(['', 'a:', 'app:'])('hides a secret that follows %j in base64', (before) => {
   for (const encoding of ['base64', 'base64url'] as const)
     for (const after of ['', '\n']) {

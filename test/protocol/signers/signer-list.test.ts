@@ -16,7 +16,6 @@ function keyOf(byte: number): string {
 const [safe, old, fresh] = [keyOf(1), keyOf(2), keyOf(3)];
 const fingerprintOf = (key: string) => parseAppSigners(key).keys[0]?.fingerprint ?? '';
 
-// i[verify signers.format]
 describe('a list of signers', () => {
   it.each([`${old} ana@laptop`, `ana@example.org ${old}`, `* ${old}`, `\tgrove-app  ${old} a comment\r`])(
     'has a key in %j',

@@ -94,7 +94,7 @@ function emptyRequired(ports: DeployPorts, row: AppRow): readonly string[] {
   return names.filter((name) => values[name]?.value === '');
 }
 
-// i[impl app.runs-with] g[impl apps.secret-hidden]
+// g[impl apps.secret-hidden]
 function runsWith(ports: DeployPorts, row: AppRow): AppValues {
   if (!row.installed) return {};
   const wanted = effectiveValues(row.definition, readApp({ ports }, row).values);

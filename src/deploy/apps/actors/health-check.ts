@@ -101,7 +101,6 @@ export function sharesUnit(row: AppRow, all: readonly AppRow[]): boolean {
   return all.some((other) => other.definition.name !== row.definition.name && unitOf(other) === unitOf(row));
 }
 
-// i[impl app.checks-shown]
 /** The list is only for people to read, so a full disk does not keep a change from being judged. */
 export function noteChecks({ ports, log }: CheckNeeds, app: string, { checks }: ChangeOutcome): void {
   const { apps } = ports.store;

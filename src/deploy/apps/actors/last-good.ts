@@ -115,7 +115,6 @@ export function isLastGood(
   );
 }
 
-// i[impl app.runs-with]
 /** The values that the app's commands and files have now; null for an app that runs with none. */
 export function runningValues(needs: GoodNeeds, row: AppRow): AppValues | null {
   const { definition, values } = readApp(needs, row);

@@ -11,7 +11,6 @@ import { amendNote, openChange, readNote } from './package-note.ts';
 import { keepAptWorking, listPath, type Problem, putList, resolveConflicts } from './source-lists.ts';
 import type { Ending, Steps, TaskRun } from './task-run.ts';
 
-// i[impl app.repositories]
 /** `isChange`: an undo may have to bring the earlier list back. */
 export function* addRepositories(run: TaskRun, isChange: boolean): Ending {
   const text = yield* wantedList(run);
@@ -50,7 +49,6 @@ export function* restoreSourceList(run: TaskRun, text: string | undefined): Endi
   return failure;
 }
 
-// i[impl app.debconf]
 export function* answerDebconf(run: TaskRun): Ending {
   const { debconf } = run.definition;
   if (debconf === undefined) return null;

@@ -237,7 +237,6 @@ export function* putBack(run: TaskRun, entry: JournalEntry): Ending {
     : writeJournal(run, { ...entry, phase: 'undone' });
 }
 
-// i[impl app.stop-first]
 /** Stops the units that an undo is about to delete. A unit that fails to stop must not block the undo. */
 function* stopCreated(run: TaskRun, earlier: readonly EarlierFile[]): Steps<void> {
   const units: string[] = [];

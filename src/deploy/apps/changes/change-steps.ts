@@ -47,7 +47,6 @@ type ComparedFile = Comparison['files'][number];
 // g[impl apps.prepare]
 export function* prepare(run: TaskRun, isLastGood = false): Ending {
   const failure = yield* setUpMachine(run, isLastGood);
-  // i[impl app.undo-goes-on]
   // The undo has restarted the service before this step, and so with the bad release's packages.
   if (failure === null && isLastGood && readJournal(run)?.isServiceBack)
     amendJournal(run, { isServiceBack: false });
@@ -82,7 +81,6 @@ export function* change(run: TaskRun, request: ChangeRequest): Ending {
   return isGood ? yield* keepPackages(run) : failure;
 }
 
-// i[impl app.undo]
 /**
  * Files in the journal come back as they were, so a wrong template is undone like a wrong value. A failing check
  * leaves them in place: the files that they replace are known to be bad.

@@ -82,7 +82,6 @@ export function isAnyStepDue(
   return progress.anyChanged || steps.some((step) => step.kind !== 'render' && isStepDue(step, progress));
 }
 
-// i[impl app.undo-goes-on]
 /**
  * Ends the bad release's process although `on_change` has failed with the last good files. Returns whether that is done, so that later
  * tries leave the service alone.

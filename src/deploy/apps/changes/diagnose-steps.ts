@@ -21,7 +21,6 @@ export function* diagnose(run: TaskRun, request: DiagnoseRequest): Ending {
   return yield* run.command('check', { ...command, timeout_ms }, news, 'diagnose');
 }
 
-// i[impl app.diagnose-built-in]
 /** A stopped unit or a missing program is a finding, and no failure of the diagnosis. */
 function* printFacts(run: TaskRun): Ending {
   const sections = Object.entries(sectionsOf(run));

@@ -247,7 +247,6 @@ export function* inspect(run: TaskRun, target: string): Steps<ActionOutcome<Foun
   if (!found.ok || found.result === null) return withKeepAdvice(run, target, found);
   const { content, seal } = found.result;
   if (seal !== seen?.seal) run.seen.set(target, { ...content, seal });
-  // i[impl app.mode-not-kept]
   // While a copy has the mode that its write left, it counts as having the mode that was asked for.
   const placed = run.ledger.entryOf(target)?.copy;
   const mode = modeInSeal(placed?.seal) === content.mode ? placed?.mode : undefined;

@@ -35,7 +35,6 @@ export interface CheckedChange {
   readonly targets: readonly string[];
 }
 
-// i[impl app.check] i[impl app.check-in-place]
 /** Gives a refusal that counts, or else the files whose checks have yet to pass. */
 export function* checkCandidates(
   run: TaskRun,

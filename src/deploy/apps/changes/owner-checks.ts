@@ -13,7 +13,6 @@ import { directoriesOf } from './source-directories.ts';
 import { manifestOf } from './source-store.ts';
 import type { Copy, Ending, TaskRun } from './task-run.ts';
 
-// i[impl app.given-away]
 export function* refuseGivenAway(run: TaskRun, step: 'prepare' | 'render'): Ending {
   const { definition } = run;
   if (definition.render.every(({ owner }) => owner === undefined)) return null;
@@ -27,7 +26,6 @@ export function* refuseGivenAway(run: TaskRun, step: 'prepare' | 'render'): Endi
   return message === undefined ? null : { step, message };
 }
 
-// i[impl helper.noted-owners]
 /** A new definition must not give its files to an earlier `owner`. */
 export function refuseFormerOwners(run: TaskRun, { isConfirmed }: ChangeRequest): ChangeFailure | null {
   for (const copy of isConfirmed ? [] : (run.copied?.values() ?? [])) {

@@ -59,7 +59,6 @@ export function* forgetPackages(run: TaskRun): Ending {
   return (change ?? sourceList) === undefined ? null : amendNote(run, { change: undefined, isRemoved: true });
 }
 
-// i[impl app.packages-undone]
 /**
  * Takes back what the unconfirmed change in the app's note has done with apt, as far as apt can.
  *
@@ -149,7 +148,6 @@ function describeLeft({ name, version, now }: Altered): string {
   return `${name} stays ${isAbsent(now) ? 'removed' : `at ${now?.version}`}, because apt cannot install ${version}`;
 }
 
-// i[impl app.packages-repaired]
 /** A failure is only a remark, because the other steps of the repair may be what brings the mirror back. */
 export function* installMissing(run: TaskRun): Steps<void> {
   const { packages = [] } = run.definition;

@@ -94,7 +94,6 @@ export function* withListed(run: TaskRun, use: (listed: readonly Listed[]) => En
   return failure && { ...failure, step: 'prepare' };
 }
 
-// i[impl app.packages] i[impl app.packages-repaired]
 export function* installListed(run: TaskRun, listed: readonly Listed[], isChange: boolean): Ending {
   const failure =
     listed.length === 0 ? null : yield* installBuilds({ run, wanted: listed, isChange }, listed);
@@ -169,7 +168,6 @@ export function* installAll(job: Installation, rebuilt: readonly WantedPackage[]
   return { step: 'prepare', message: `packages: ${obstacle.message}${cause}` };
 }
 
-// i[impl app.packages-judged]
 function* attempt(job: Installation): Attempt {
   const { run, wanted } = job;
   const before = yield* survey(run, wanted);
@@ -235,7 +233,6 @@ function* installDue(job: Installation): Attempt {
   );
 }
 
-// i[impl app.packages-removal]
 /** Removes nothing before the download is complete, so that a site without its mirror keeps what it has. */
 function* install(job: Installation, due: readonly WantedPackage[], further: readonly string[]): Attempt {
   const { run, wanted } = job;
@@ -262,7 +259,6 @@ function* install(job: Installation, due: readonly WantedPackage[], further: rea
   return (yield* simulate()) ?? (yield* runDpkg(job, command()));
 }
 
-// i[impl app.packages-undone]
 /** As with files, an unconfirmed change before this one has the versions that count. */
 function notePlan({ run, wanted, isChange }: Installation, plan: string): Obstacle | null {
   if (isChange !== true) return null;
@@ -280,7 +276,6 @@ function notePlan({ run, wanted, isChange }: Installation, plan: string): Obstac
   return failure && { kind: 'final', message: failure.message };
 }
 
-// i[impl app.packages-bad]
 /** Runs a program that unpacks or configures. A package that was broken before the change is not its fault. */
 function* runDpkg(job: Installation, command: readonly string[]): Attempt {
   const { run, isChange } = job;

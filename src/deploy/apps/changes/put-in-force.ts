@@ -51,7 +51,6 @@ interface Plan extends CheckedChange {
   readonly isServiceBack: boolean | undefined;
 }
 
-// i[impl app.all-or-none] i[impl app.journal]
 export function* putInForce(run: TaskRun, request: ChangeRequest): Ending {
   const plan = yield* planChange(run, request);
   if ('step' in plan) return plan;
@@ -198,7 +197,6 @@ function* checkInPlace(run: TaskRun, { inPlace, afterOthers }: Rechecks, news: H
   );
 }
 
-// i[impl app.stop-first]
 /**
  * Stops the units among the dropped files before any dropped file is deleted, because an `ExecStop` may read such a file.
  * A refused change must stop no unit. So the check runs first, without the dropped files, which are then restored for the stop.

@@ -50,7 +50,6 @@ export function* putList(run: TaskRun, path: string, text: string | undefined): 
   );
 }
 
-// i[impl app.repositories]
 /** Call after anything that may have added a source. One app's package may conflict with another app's entry. */
 export function* keepAptWorking(run: TaskRun): Steps<void> {
   const problem = appsWithLists(run).length === 0 ? null : yield* resolveConflicts(run);

@@ -114,7 +114,6 @@ export function drive<Result>(steps: Steps<Result>, done: (result: Result) => vo
   resume(undefined);
 }
 
-// i[impl app.umask]
 /** Commands of an app with `user` create files that services can read, whatever the umask of the process is. */
 const systemUmask = 0o022;
 /** A slow card may need minutes for the packages of one `prepare`. */
@@ -325,7 +324,6 @@ export class TaskRun {
     };
   }
 
-  // i[impl app.steps]
   /** Runs the commands, then the signal or the restart, as far as each is due. The first failure ends them. */
   *tell(news: HookNews, progress: TaskProgress, beforeRestart: BeforeRestart): Ending {
     const operation = news.operation === 'install' ? 'install' : 'on_change';
@@ -390,7 +388,6 @@ export class TaskRun {
     return isDue || (yield* this.unit(true)) === 'stopped';
   }
 
-  // i[impl app.first-undo]
   *tellFirstUndo(command: AppCommand, news: HookNews, progress: TaskProgress): Ending {
     const unloaded = this.#hasNewUnit({ isAfterFailure: true }) ? yield* this.#reloadUnits(null) : null;
     if (unloaded !== null) return unloaded;
@@ -400,7 +397,6 @@ export class TaskRun {
     return yield* this.changeMachine('undo', command, { ...news, operation: 'on_first_undo' }, progress);
   }
 
-  // i[impl app.flushed]
   /**
    * Runs a command that may write anywhere, and waits until the disks have its work. Otherwise a power cut could keep the
    * record that the command has run, and leave its files empty.
@@ -435,7 +431,6 @@ export class TaskRun {
     return null;
   }
 
-  // i[impl app.checks-shown]
   /** Runs a check or the health check, and lists it under `name` with its own output. */
   *check(name: string, step: 'check' | 'confirm', command: AppCommand, news: HookNews): Ending {
     const before = this.#output;
@@ -600,7 +595,6 @@ export class TaskRun {
     return [...this.changedFiles, ...written].some(isUnitFile);
   }
 
-  // i[impl app.daemon-reload]
   /** `unit` null: the app has written a unit's file. systemd is not asked then, because it goes by times, and a clock can be wrong. */
   *#reloadUnits(unit: string | null): Ending {
     const outcome = yield* this.#program<ActionOutcome<null>>((resume) =>

@@ -37,7 +37,6 @@ export function needsEnabling({ enablement }: Pick<EarlierUnit, 'enablement'>): 
   return enablement !== 'enabled' && !notInstallable.includes(enablement);
 }
 
-// i[impl app.enable]
 export function* enableUnit(run: TaskRun): Ending {
   const unit = unitToEnable(run);
   if (unit === null || run.restoredUnits.has(unit)) return null;
@@ -54,7 +53,6 @@ export function* enableUnit(run: TaskRun): Ending {
   );
 }
 
-// i[impl app.enable-undone]
 /** Call it while the units still have their files. `keptUnit` is not stopped. A failure must not block the undo of the files. */
 export function* restoreUnits(
   run: TaskRun,

@@ -31,7 +31,6 @@ const goWords: ReadonlySet<string> = new Set(['end', 'else', 'break', 'continue'
 /** Programs in whose arguments `%s` is a format. */
 const formatter = /\b(?:printf|date|stat|git|python3?)\b/;
 
-// i[impl app.doubts]
 export function definitionDoubts(definition: AppDefinition): readonly Doubt[] {
   const { params, render } = definition;
   const names = params.map(({ name }) => name);

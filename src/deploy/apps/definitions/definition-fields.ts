@@ -79,7 +79,6 @@ export const text = z
   .refine(isWellFormed, 'holds half a character')
   .refine((value) => !value.includes('\0'), 'holds a NUL');
 
-// i[impl app.definition-quoted]
 /** Quotes around a number or a truth value, and capitals in a word of a list, leave no doubt about what is meant. */
 const lowerCase = (given: unknown) => (typeof given === 'string' ? given.toLowerCase() : given);
 const numberIn = (given: unknown) =>
@@ -116,7 +115,6 @@ export const descriptionField = text.refine(
   `is longer than ${descriptionCharactersMax} characters`,
 );
 
-// i[impl app.home]
 /** Whoever writes a definition and the user that the node runs as have different home directories. */
 const beginsAtHome = (value: string): boolean => value === '~' || value.startsWith('~/');
 const homeProblem =
@@ -169,7 +167,6 @@ function asCommandMap(given: unknown, context: z.RefinementCtx, rule: string): u
   return Array.isArray(given) ? { command: given } : given;
 }
 
-// i[impl app.no-shell]
 /** `["program", "argument"]`, or the same with its time limit, directory and user. */
 const commandWith = (timeoutMsDefault: number, user: z.ZodType<string>) =>
   z.preprocess(
@@ -256,7 +253,6 @@ export const sourcesField = z.record(
   shapeError('is written by `apps sign`: name a file with `source` in render'),
 );
 
-// i[impl app.packages-named]
 export const packagesField = z
   .array(text, 'must be a list of packages, such as [nginx, curl]')
   .max(packagesMax, { error: `has more than ${packagesMax} packages`, abort: true })
@@ -459,7 +455,6 @@ export const durationField = z.preprocess(
     .max(changeWaitMsMax, `must be at most ${durationText(changeWaitMsMax)}`),
 );
 
-// i[impl app.definition-safety]
 /** `true`, `false`, a command alone, or the map. Undefined: changes are not judged. */
 export const confirmField = z.preprocess(
   (given, context) => {

@@ -19,7 +19,6 @@ export type DefinitionFile =
 
 type Fields = { readonly [field: string]: Json };
 
-// i[impl app.definition-file]
 /** Reads a definition and returns every mistake in it. Never throws. */
 export function parseDefinitionFile(
   source: string,
@@ -50,14 +49,12 @@ export function parseDefinitionFile(
   };
 }
 
-// i[impl settings.named-refusals]
 /** Whether a text that is given as a params file can only be meant as an app. A flat map may have params called `app` and `user`. */
 export function isWholeDefinition(text: string): boolean {
   const file = parseDefinitionFile(text, 'unsigned');
   return file.ok && file.definition.render.length + commandsOf(file.definition).length > 0;
 }
 
-// i[impl text.param-names]
 /** Turns `ntp_server` into `ntp-server` in the names of the app, of its params, and of the params that they follow. */
 function withNames(given: Json): Json {
   if (!isObject(given)) return given;
@@ -143,7 +140,6 @@ function fieldsAt(schema: unknown, path: readonly PropertyKey[]): readonly strin
   return isWrapper ? fieldsAt(schema.unwrap(), path) : [];
 }
 
-// i[impl app.definition-values]
 /** `apps show` prints `value` beside `is_set`; both are ignored. A `value` without `is_set` was written to set the param. */
 function warnOfValues(values: YamlValues): void {
   const { params } = values.value as { readonly params?: Json };

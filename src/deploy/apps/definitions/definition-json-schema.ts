@@ -21,7 +21,6 @@ type Schema = z.core.JSONSchema.JSONSchema;
 /** Written by `apps sign` and `apps show`: a file may have them, but nobody types them. */
 const generatedFields = ['sources', ...appStateFields, ...paramStateFields.map((name) => `params.${name}`)];
 
-// i[impl deploy.schema]
 export function definitionJsonSchema(): Schema {
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',

@@ -26,7 +26,6 @@ const inScript = /(?:^|[;&|(])[ \t]*(?:(?:if|then|else|do|exec|!) +)*["']?([\w./
 const inUnit = /^Exec\w+ *= *[-@:+!]*"?([^\s"]+)/gm;
 const inCrontab = /^(?:@\w+|[\d*]\S*(?:[ \t]+\S+){4})[ \t]+\S+[ \t]+(\S+)/gm;
 
-// i[impl check.notes]
 export function definitionNotes(definition: AppDefinition): readonly string[] {
   const notes = [
     ...commandNotes(definition),
@@ -68,7 +67,6 @@ function modeNotes(definition: AppDefinition): readonly string[] {
   });
 }
 
-// i[impl check.notes]
 /** The programs that would be copied without an executable bit from the source at `path`. */
 export function sourceModeNotes(
   definition: AppDefinition,

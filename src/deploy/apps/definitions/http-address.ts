@@ -23,7 +23,6 @@ export function httpAddressProblem(written: string, names: readonly string[]): s
   return (templateProblem(parts.port, names) ?? templateProblem(parts.path, names))?.message ?? null;
 }
 
-// i[impl app.http]
 /** The reason of a refusal holds no value. */
 export function fillHttpAddress(written: string, values: AppValues): Result<HttpAddress, string> {
   const parts = partsOf(written);

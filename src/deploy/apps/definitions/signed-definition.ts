@@ -27,7 +27,6 @@ export interface SignableApp {
   readonly warnings: readonly string[];
 }
 
-// i[impl signing.signable]
 /** Throws an `Error` that names the file and says what to change. */
 export function readSignableApp(path: string): SignableApp {
   const directory = dirname(resolve(path));
@@ -54,7 +53,6 @@ export function readSignableApp(path: string): SignableApp {
   return { text, definition, templates, warnings: [...warnings, ...templateFileDoubts(written.definition)] };
 }
 
-// i[impl sources.signed]
 /** The app with the map `sources` after its text. `pins` has the paths as the definition writes them. */
 export function withPins<App extends SignableApp>(
   app: App,
@@ -85,7 +83,6 @@ export function signedDefinitionProblem({ name, user, install, render }: AppDefi
   return isName(paramOfApp(name)) ? null : `has a name that is too long for the param ${paramOfApp(name)}`;
 }
 
-// i[impl signing.publish]
 /** Finds before a publish what every member would refuse, whichever keys it trusts. Without `param`, the app may have any name. */
 export async function checkAppValue(
   param: string | null,
@@ -156,7 +153,6 @@ function withTemplates(source: string, contents: readonly (string | null)[]): st
   return print(document);
 }
 
-// i[impl text.scalars]
 /** Without YAML's numbers, which the library would print in its own way: `007` as `7`. */
 function parseAsTyped(text: string): Document {
   const isNumber = (tag: Tags[number]) => typeof tag !== 'string' && /:(?:int|float)$/.test(tag.tag);

@@ -14,7 +14,6 @@ interface TemplateDoubt {
 export const jinjaBlock =
   /\{%[-+]?\s{0,9}(?:end)?(?:if|elif|else|for|set|include|import|from|extends|block|macro|raw|filter|with|unless)\b[^%]{0,200}(?:%\})?|\{#-? [^\n]{0,200}#\}/g;
 
-// i[impl app.doubts]
 export function templateDoubts(template: Template, params: readonly AppParam[]): readonly TemplateDoubt[] {
   const looksLikeFlag = ({ reads, name }: Section) =>
     reads === 'param' && params.some((param) => param.name === name && isFlagParam(param));

@@ -17,7 +17,6 @@ import { namesIn } from './template.ts';
 import { templateDoubts } from './template-doubts.ts';
 import { readTemplate } from './template-syntax.ts';
 
-// i[impl app.template-beside]
 /** A relative path is one in `directory`, where the definition lies. */
 export function anchorTemplates(
   text: string,
@@ -29,7 +28,6 @@ export function anchorTemplates(
   );
 }
 
-// i[impl app.repositories]
 /** Puts each repository's key in place of the name of its file. A name that leads to no public key stays, and the parser reports its line. */
 export function withKeysInside(text: string, directory: string, isTrusted = (_key: string) => true): string {
   return rewriteFields(text, 'repositories', 'key', (name) => {
@@ -69,7 +67,6 @@ function rewriteFields(given: string, list: string, name: string, rewrite: (path
   return rewritten;
 }
 
-// i[impl app.doubts]
 /** Sentences that begin with the file and the line. */
 export function templateFileDoubts({ render, params }: AppDefinition): readonly string[] {
   const names = params.map(({ name }) => name);
@@ -80,7 +77,6 @@ export function templateFileDoubts({ render, params }: AppDefinition): readonly 
   });
 }
 
-// i[impl check.notes]
 /** One sentence for each file whose `mode` lets every user read a secret. */
 export function readableSecretNotes({ name: app, render, params }: AppDefinition): readonly string[] {
   const names = params.map(({ name }) => name);
@@ -95,7 +91,6 @@ export function readableSecretNotes({ name: app, render, params }: AppDefinition
   });
 }
 
-// i[impl check.notes]
 /** One sentence for each `template` that is only the name of a file in `directory`, where the definition lies. */
 export function templateNameNotes(
   { name: app, render }: AppDefinition,

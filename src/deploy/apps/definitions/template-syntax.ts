@@ -111,7 +111,6 @@ class ForeignTag extends Problem {
   }
 }
 
-// i[impl app.template-names]
 /** Finds what is wrong with a template whatever the values. */
 export function readTemplate(source: string, params: readonly string[]): Result<Template, TemplateProblem> {
   return attempt(source, () => {
@@ -127,7 +126,6 @@ export function attempt<Value>(source: string, act: () => Value): Result<Value, 
     return { ok: true, value: act() };
   } catch (error) {
     if (!(error instanceof Problem)) throw error;
-    // i[impl app.template-braces]
     const isHinted = error instanceof ForeignTag && !source.includes('{{=');
     const message = isHinted ? `${error.message.replace(/[^?]$/, '$&.')} ${bracesHint}` : error.message;
     return { ok: false, reason: { kind: error.kind, line: lineAt(source, error.at), message } };
@@ -243,7 +241,6 @@ function tagOf(token: Token, written: string, { params, isInList }: Scope): Tag 
     const what = { item: 'is a line', field: 'is a field of a line', last: 'asks for the last line' }[reads];
     throw new ForeignTag(at, `${shown} ${what} of a list, and must stand between {{#name}} and {{/name}}`);
   }
-  // i[impl text.param-names]
   const name = /^[a-z_]/i.test(written) && !params.includes(written) ? nameInFile(written) : written;
   if (params.includes(name)) return { at, shown, reads, name, written };
   if (name === '%crlf')

@@ -125,7 +125,6 @@ class Writer {
     this.#values = values;
   }
 
-  // i[impl app.template-binary]
   filled(): Filled {
     const text = this.#parts.filter((part) => typeof part === 'string').join('');
     const filled = { text, used: [...this.#used], falseSections: this.#falseSections };
@@ -141,14 +140,12 @@ class Writer {
   write(parts: readonly Part[], item: Item | null): void {
     for (const part of parts) {
       this.#spend(1, part.at);
-      // i[impl app.template-line-ends]
       if (part.is === 'text') this.#push(this.#withLineEnds(part.text), part.at);
       else if (part.is === 'value') this.#push(this.#written(part, item), part.at);
       else this.#section(part, item);
     }
   }
 
-  // i[impl app.template-lists] i[impl app.template-flags]
   #section(section: Section, outer: Item | null): void {
     const { value, param } = this.#find(section, outer);
     const text = textOf(value);
@@ -173,7 +170,6 @@ class Writer {
     }
   }
 
-  // i[impl app.template-records] i[impl app.template-separators]
   /** A field that the item lacks is looked for in the items around it, as in mustache. */
   #find(tag: Tag, item: Item | null): Found {
     const { reads, name } = tag;

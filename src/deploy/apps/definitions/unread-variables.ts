@@ -20,7 +20,6 @@ const variables = [
 const readers = /^(?:(?:ba|da|a|z|k|mk|fi|c|tc)?sh|busybox|envsubst|perl|awk|gawk|mawk)$/;
 const shownCharactersMax = 200;
 
-// i[impl app.unread-variable]
 /** Null unless the command names one of our variables or a home directory in vain. */
 export function unreadWords({ params }: AppDefinition, command: AppCommand['command']): string | null {
   const known = new Set([...variables, ...params.flatMap(({ name }) => variablesOfParam(name))]);

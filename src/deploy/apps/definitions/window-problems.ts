@@ -13,7 +13,6 @@ export const readKnownHours: typeof readWindow = (param) => {
   return hours.ok && hours.zone !== undefined && namedZone(hours.zone) === null ? unknownZone : hours;
 };
 
-// i[impl window.checked]
 export function windowProblems(name: string | undefined, values: Values): readonly AppProblem[] {
   if (name === undefined) return [];
   const hours = readKnownHours(values.get(name) ?? null);
@@ -33,7 +32,6 @@ interface SecretFollower {
   readonly secrets: readonly string[];
 }
 
-// i[impl window.split-secret]
 /** A client that takes a new password days before its database is locked out in between. */
 export function splitSecretProblems(
   apps: readonly SecretFollower[],

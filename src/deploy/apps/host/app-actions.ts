@@ -99,7 +99,6 @@ const unitOfSystemd = 'init.scope';
 /** Nobody is there to type a password. */
 const systemctl = ['systemctl', '--no-ask-password'];
 
-// i[impl app.restart]
 /** Puts a systemd unit in force: has systemd read the unit's files again, and restarts or reloads the unit. */
 export function restartUnit(
   runner: HookRunner,
@@ -111,7 +110,6 @@ export function restartUnit(
   return runSystemProgram(runner, { id, command, timeoutMs: timeout_ms }, done);
 }
 
-// i[impl app.daemon-reload]
 /** Without this, a restart succeeds with the definition that systemd loaded earlier, and the new one first runs at the next boot. */
 function reloadUnits(
   runner: HookRunner,
@@ -129,7 +127,6 @@ function reloadUnits(
   return () => cancel();
 }
 
-// i[impl app.stop-first]
 /** After a reload without its file a unit stays active, and systemd has forgotten its `ExecStop`. */
 function stopUnits(
   runner: HookRunner,

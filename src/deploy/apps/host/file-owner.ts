@@ -5,7 +5,6 @@ import type { FileOwner } from '../ports/app-actions.ts';
 import { type AppRender, directoriesAbove } from '../rules/index.ts';
 import { type Failed, failed } from './action-failure.ts';
 
-// i[impl app.owner]
 /** Names are looked up at each use, because the app's `prepare` may be what creates them. */
 export function ownerOf({ target, owner, group }: AppRender): FileOwner | Failed {
   const user = owner === undefined ? undefined : userNamed(owner);

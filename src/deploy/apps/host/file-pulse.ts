@@ -20,7 +20,6 @@ let overdue = new Set<unknown>();
 let clock: Clock | null = null;
 let lastBeatMs = 0;
 
-// i[impl app.share]
 export function startPulse(ofProcess: Clock): void {
   clock = ofProcess;
   createHook({

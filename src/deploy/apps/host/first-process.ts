@@ -25,7 +25,6 @@ interface FirstProcessOptions {
   readonly isOwnChild: (pid: number) => boolean;
 }
 
-// i[impl daemon.first-process]
 /** Null for any other process. */
 export function beFirstProcess(options: FirstProcessOptions): FirstProcess | null {
   if (process.pid !== 1) return null;

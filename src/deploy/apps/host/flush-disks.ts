@@ -20,7 +20,6 @@ interface Mount {
   readonly type: string;
 }
 
-// i[impl app.flushed]
 /** Runs a program, because the system call cannot be given a time limit. Returns a function that stops it. */
 export function flushDisks(
   runner: HookRunner,

@@ -14,7 +14,6 @@ export function inputNameOf(mark: string): string {
   return `/grove-${createHash('sha256').update(mark).digest('hex').slice(0, 24)}`;
 }
 
-// i[impl app.stdin]
 /** Opens a file descriptor with these bytes, which the caller closes; null where no memory file system exists. */
 export function openInputFile(
   bytes: Uint8Array,

@@ -28,7 +28,6 @@ export class HookOutput {
     this.#pushTail(chunk.subarray(head.length));
   }
 
-  // i[impl app.output]
   /** The kept output without `secrets`, even where a secret was cut by the limit. */
   keep(secrets: readonly string[]): KeptOutput {
     this.#mergeTail();

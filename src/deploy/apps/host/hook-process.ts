@@ -72,7 +72,6 @@ export class HookProcess {
     return this.#run.id;
   }
 
-  // i[impl app.cancel]
   /** The handler hears nothing more; the process is stopped. Idempotent. */
   cancel(): void {
     this.#handler = null;
@@ -114,7 +113,6 @@ export class HookProcess {
     }
   }
 
-  // i[impl app.stdin]
   /** Nothing to do when standard input is a file. */
   #feed({ stdin }: ChildProcess): void {
     // A program need not read its input: EPIPE and ECONNRESET are its good right.
@@ -145,7 +143,6 @@ export class HookProcess {
     });
   }
 
-  // i[impl app.time-limit]
   #late(): void {
     if (this.#end !== null) return;
     this.#timedOut = true;
@@ -202,7 +199,6 @@ export class HookProcess {
     if (this.#isStopping || !this.#isGroupAlive()) this.#finish();
   }
 
-  // i[impl app.left-behind]
   /** The program has exited and its output was read, so the run ends without waiting for background processes. */
   #drained(): void {
     if (this.#isOver) return;

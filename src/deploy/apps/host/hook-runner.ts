@@ -62,7 +62,6 @@ export function createHookRunner({
         const timer = clock.setTimeout(() => handler.cannotStart(launch), 0);
         return () => clock.clearTimeout(timer);
       }
-      // i[impl app.proxy]
       // A command without the proxy may still print a log or a file that has its password.
       const secrets = run.isVerbatim ? [] : [...run.secrets, ...passwords];
       const process: HookProcess = new HookProcess({ ...launch.run, secrets }, handler, {

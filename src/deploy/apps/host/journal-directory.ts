@@ -123,7 +123,6 @@ function entrySchema() {
   });
 }
 
-// i[impl app.journal]
 function openJournal(directory: string, secrets: SecretBox): AppJournal {
   const pathOf = (app: string) => join(directory, `${app}.json`);
   // No param has this name, so an entry cannot be passed off as a value.

@@ -44,7 +44,6 @@ export class KeptFiles {
     this.#now = now;
   }
 
-  // i[impl app.overwritten]
   /** On the disk, mode 0600 and without secrets, when it resolves. Returns its path. Throws what the file system throws. */
   async keep(app: string, target: string, bytes: Buffer, secrets: CopySecrets): Promise<string> {
     const path = this.#newPath(app, endingOf(target));

@@ -8,7 +8,6 @@ import { isOpen } from './replace-file.ts';
 
 const filesMax = 10;
 
-// i[impl app.open-secret]
 /** A directory above such a file may shut other users out. A report must touch no file, so the directories are looked at in the background. */
 export class OpenSecrets {
   readonly #store: DeployStore;

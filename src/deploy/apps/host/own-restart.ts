@@ -9,7 +9,6 @@ const usualUnit = 'seedlingd';
 const managers = /^(?:.*\/)?(?:systemctl|service|rc-service)$/;
 const restartActions = /^(?:restart|try-restart|reload-or-restart|force-reload)$/;
 
-// i[impl app.own-restart]
 /**
  * Whether a command restarts one of the units, in its own words or in a script that it names. Checks each command of a
  * shell script. `units` are names without `.service`, and `path` is where programs are looked for.

@@ -6,7 +6,6 @@ type Variables = { readonly [name: string]: string };
 
 const names = ['http_proxy', 'https_proxy', 'ftp_proxy', 'all_proxy', 'no_proxy'];
 
-// i[impl app.proxy]
 /** Each in both spellings: apt reads only the lower case, and some programs only the capitals. */
 export function proxyVariables(environment: Environment): Variables {
   return Object.fromEntries(

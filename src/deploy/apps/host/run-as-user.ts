@@ -14,7 +14,6 @@ interface Launch {
   readonly uid?: number;
 }
 
-// i[impl app.command-user]
 /** The user is looked up at each start, because `packages` or `prepare` may have just created it. */
 export function asItsUser({ run, environment }: Launch): Launch | HookStartFailure {
   if (run.user === undefined) return { run, environment };

@@ -8,7 +8,6 @@ export type Environment = { readonly [name: string]: string | undefined };
 const passedOn = ['PATH', 'HOME', 'USER', 'LOGNAME', 'LANG', 'LC_ALL', 'TZ', 'TMPDIR'] as const;
 const variableCharactersMax = 4_096;
 
-// i[impl app.environment]
 /** Nothing else gets through, so a secret in the node's environment stays there. */
 export function scrubEnvironment(environment: Environment): { readonly [name: string]: string } {
   const kept: { [name: string]: string } = { PATH: searchPathDefault };

@@ -9,7 +9,6 @@ export interface CopySecrets {
   readonly wanted: Buffer | null;
 }
 
-// i[impl app.earlier-secrets]
 /** Every other byte of the file stays as it is. */
 export function copyWithoutSecrets(bytes: Buffer, { secrets, wanted }: CopySecrets): Buffer {
   if (secrets === null)

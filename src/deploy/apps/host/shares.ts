@@ -24,7 +24,6 @@ function currentPoints(): ReadonlySet<string> {
   return points;
 }
 
-// i[impl app.share]
 /** Null for a path that enters no share. Otherwise the innermost mount point, and the path with the links before the first share resolved. */
 export function shareOf(path: string): { readonly point: string; readonly path: string } | null {
   const points = currentPoints();

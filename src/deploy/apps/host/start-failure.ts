@@ -25,7 +25,6 @@ export function refuseRun(
   return tooBig(strings);
 }
 
-// i[impl app.start-failure]
 /** A reason of the system, as Node reports it. */
 export function startFailure(error: unknown, run: HookRun, searchPath?: string): HookStartFailure {
   const code = errorCode(error);
@@ -92,7 +91,6 @@ function notFound(path: string, program: string): string {
     : `there is no program ${program}`;
 }
 
-// i[impl app.start-bounds]
 function tooBig(strings: readonly string[]): HookStartFailure | null {
   const sizes = strings.map((text) => Buffer.byteLength(text));
   // A pointer of 8 bytes and a NUL for each: as the kernel counts.

@@ -8,7 +8,6 @@ import { runSystemProgram } from './system-program.ts';
 export const activeUnitsDirectory = '/run/systemd/units';
 const showTimeoutMs = 10_000;
 
-// i[impl app.unit]
 /** systemd is asked only where a unit that ran has no link any more. */
 export async function unitStanding(
   runner: HookRunner,

@@ -41,7 +41,6 @@ export async function askApp(
     const hasEnded = ask.what === 'remove' && apps.app(app) === null && apps.assignments.dropLeftValues(app);
     const outcome: SettledRequest = hasEnded ? { ok: true, value: {} } : await request(node, app, ask, actor);
     if (!outcome.ok) return outcome;
-    // i[impl apps.audit]
     recordAudit(node, { actor, method: `app.${ask.what}`, summary: summaryOfAsk(app, ask) });
     // g[impl healing.before-answer]
     // Skip the recovery file for the node's own requests: it applies a directory of definitions at each start, which would cost a

@@ -83,7 +83,6 @@ export class DefinitionsDirectory {
     clearTimeout(this.#askAgain);
   }
 
-  // i[impl daemon.apps-directory]
   /**
    * In the order of their names. A file with a mistake leaves its app as it is. `directory` is null when the node has
    * no `apps_dir`. Calls run one after the other.
@@ -93,7 +92,6 @@ export class DefinitionsDirectory {
     return this.#inTurn(() => this.#applyAll(directory, node));
   }
 
-  // i[impl daemon.retry-definitions]
   /** For the leader's retry. Files that were applied are not read again, because an edit of theirs waits for a `reload` on site. */
   retry(node: DeployView): Promise<unknown> {
     return this.#inTurn(async () =>
@@ -135,7 +133,6 @@ export class DefinitionsDirectory {
     return { applied, refused: this.problems().map(({ message }) => message) };
   }
 
-  // i[impl daemon.system-apps]
   /** Adds their names to `applied`, and returns their files: `apps_dir` may be the same directory. */
   async #applySystemApps(
     found: InstalledApps | string,

@@ -24,7 +24,6 @@ import { trialsNote } from '../../trials/ports/trial-notes.ts';
 import { diagnosesPerMinuteMax } from '../actors/diagnose-runner.ts';
 import { assignedDefinition } from '../index.ts';
 
-// i[impl fleet.diagnose]
 export async function diagnoseMember(
   parts: DeployView,
   fingerprint: string,
@@ -78,7 +77,6 @@ function outputOfAbort({ store, system }: DeployView, fingerprint: string, app: 
   return (reason && system.reporter.openReason(fingerprint, reason)) ?? '';
 }
 
-// i[impl window.diagnose]
 function noCommandAdvice(parts: DeployView, { fp, label, evidence }: JudgedMember, app: string): string {
   const payload = currentPayload(parts);
   if (payload === null || !assignedDiagnose(payload, fp, app))

@@ -21,7 +21,6 @@ import type { GroveSigners } from './signers-results.ts';
 
 const unavailable = refusalOf('no-reports');
 
-// i[impl fleet.output]
 export function showsOutput({ role }: DeployCall): boolean {
   return role !== 'read';
 }
@@ -38,7 +37,6 @@ export interface NodeDiagnosed extends Diagnosis {
 }
 
 export const fleetMethods = {
-  // i[impl fleet.member]
   /** One member: its state, its apps, its addresses and its host name. */
   '/grove/members/show': method({
     role: 'read',
@@ -88,7 +86,6 @@ export const fleetMethods = {
     result: result<GroveSigners>(),
     run: (call) => namingTheLeader(call, groveSigners(call.node)),
   }),
-  // i[impl fleet.diagnose]
   /** On the leader: the output of an app's `diagnose` command on one member. */
   '/grove/diagnose': method({
     role: 'publish',

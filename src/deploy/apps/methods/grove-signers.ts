@@ -50,7 +50,6 @@ interface Reporting {
 const states: readonly MemberSigners['state'][] = ['differs', 'unknown', 'current', 'unordered', 'none'];
 const noKeys = reportedSigners({ serial: 0, keys: [] });
 
-// i[impl signers.compared]
 export function groveSigners(parts: DeployView): Result<GroveSigners, Refusal> {
   const payload = currentPayload(parts);
   if (payload === null) return refusalOf('no-grove');
@@ -82,7 +81,6 @@ export function signersProblems(parts: DeployView): readonly Problem[] {
   ];
 }
 
-// i[impl signers.removed]
 /** A member goes on running an app whose signer has left its list, so nothing else shows that the next new machine will refuse the app. */
 function removedSigners(
   payload: Payload,
@@ -114,7 +112,6 @@ const signedValues = memoized((payload: Payload) =>
   }),
 );
 
-// i[impl signers.compared]
 /** A member that does not report its keys counts unless the newest list is assigned to it, because then its status tells. */
 function differingLists(
   payload: Payload,

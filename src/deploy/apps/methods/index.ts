@@ -52,7 +52,6 @@ const followedNameSchema = z.string().overwrite(unprefixedName).refine(isFollowa
 
 const appParams = () => z.strictObject({ app: paramNameSchema });
 
-// i[impl apps.methods]
 export const appsMethods = {
   /** The apps of this node. */
   '/apps/list': method({
@@ -80,7 +79,6 @@ export const appsMethods = {
     result: result<Omit<AppCreated, 'app'>>(),
     run: (call, definition) => create(call, definition, ['generation'], unplacedDoubts(definition)),
   }),
-  // i[impl app.definition-text]
   /** Creates an app from the text of a definition file. */
   '/apps/create-from': method({
     role: 'admin',
@@ -213,7 +211,6 @@ export const appsMethods = {
       }),
     result: result<Scheduled & Warned>(),
     run: async (call, { app, name, value, accept }) => {
-      // i[impl settings.empty-required]
       const view = value === '' ? showApp(call.node, app) : null;
       const isEmptied =
         view?.ok &&
@@ -279,7 +276,6 @@ async function create<Field extends keyof Settled>(
   return withWarnings(call, created, definition, doubts);
 }
 
-// i[impl apps.system-local]
 /** Only a request with the local key has a user of the system. */
 function isSystemAppFromAfar({ actor }: DeployCall, { user }: AppDefinition): boolean {
   return user !== undefined && actor.user === undefined;
@@ -318,7 +314,6 @@ function withWarnings<Value extends object>(
   return { ok: true, value: { ...outcome.value, warnings } };
 }
 
-// i[impl ctl.nearest-name]
 /** Names each followed param that seems misspelt. */
 function followDoubts({ node }: DeployCall, { follow = {} }: AppDefinition): readonly string[] {
   const listed = ownParams(node);
@@ -332,7 +327,6 @@ function followDoubts({ node }: DeployCall, { follow = {} }: AppDefinition): rea
   });
 }
 
-// i[impl app.doubts]
 /** This node's values that the app cannot take, and the sections that take its `false` for a value. Secrets are not opened for this. */
 function misfits({ node }: DeployCall, definition: AppDefinition) {
   const listed = ownParams(node);
@@ -346,7 +340,6 @@ function misfits({ node }: DeployCall, definition: AppDefinition) {
   );
 }
 
-// i[impl guards.harm]
 /** The misfits that the app's present definition does not have. */
 function refuseMisfits(
   call: DeployCall,
@@ -397,7 +390,6 @@ function mistakes(problems: readonly FileProblem[]): Refusal {
   };
 }
 
-// i[impl fleet.output]
 /** The leader's own apps would otherwise show a `read` key the reasons that `/grove/apps` keeps from it. */
 function withoutOutput(view: AppView): AppView {
   const operations = view.operations.map(({ checks, own_output: _hidden, ...operation }) => ({
@@ -408,7 +400,6 @@ function withoutOutput(view: AppView): AppView {
   return { ...view, operations };
 }
 
-// i[impl apps.round-trip]
 /** The app's definition in the form that creates it, together with its state. */
 function viewOf({ definition, params, operations, ...state }: AppView, fields: readonly string[]): ShownApp {
   const defined = definitionToJson(definition);

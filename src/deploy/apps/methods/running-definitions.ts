@@ -20,7 +20,6 @@ export interface AppDefinitions {
 
 const labelsMax = 3;
 
-// i[impl fleet.definitions]
 export async function readDefinitions(
   parts: DeployView,
   current: Payload,
@@ -67,7 +66,6 @@ export async function readDefinitions(
   };
 }
 
-// i[impl release.running]
 /** Newest first. `running` has what each member of one app runs, in the order of the labels. */
 export function runningReleases(
   current: Payload,

@@ -12,13 +12,11 @@ export function hasSignedApps(node: DeployNode): boolean {
   return current.ok && usesApps(current.value);
 }
 
-// i[impl signers.older-list]
 export function olderListNotes(node: DeployView, list: SignerList): readonly string[] {
   const known = groveSigners(node);
   return comparedListNotes(known.ok ? known.value.newest : null, list);
 }
 
-// i[impl signers.older-list]
 export function publishedListNotes(node: DeployView, wanted: Change): readonly string[] {
   return (wanted.kind === 'settings' ? (wanted.set ?? []) : []).flatMap(({ kind, value }) => {
     const read = kind === 'app' && mayWriteList(value, {}) ? readSignedApp(value) : null;

@@ -3,7 +3,6 @@ import { passTime } from '../../../operator/turns.ts';
 import { guarded, type Objections, type Refused, refusesSigner, someOf } from '../../../protocol/index.ts';
 import type { GroveSigners } from './signers-results.ts';
 
-// i[impl deploy.untrusted]
 /** `members` get the release. A member with an outdated list of signers may be about to get the newest list. */
 export function refuseSigner(
   name: string,

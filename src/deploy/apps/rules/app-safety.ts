@@ -6,7 +6,6 @@ import type { AppDefinition, AppParam } from './app-types.ts';
 /** In the check of a file, this stands for the path of the candidate. */
 export const candidateMark = '{{file}}';
 
-// i[impl app.pattern]
 /** Why a param cannot have this value, to end a sentence; null when it can. The text never shows the value. */
 export function appValueProblem(
   {
@@ -16,7 +15,6 @@ export function appValueProblem(
   }: Pick<AppParam, 'kind' | 'pattern'> & Partial<Pick<AppParam, 'default_value'>>,
   value: string,
 ): string | null {
-  // i[impl app.empty-default]
   if (value === '' && default_value === '') return null;
   const problem = paramValueProblem(kind, value);
   if (problem !== null || pattern === undefined) return problem;

@@ -31,7 +31,6 @@ export function entriesAt({ render }: AppDefinition, path: string): readonly App
     .sort((one, other) => other.target.length - one.target.length);
 }
 
-// i[impl app.given-away]
 /** A sentence for each command that could not run once the app's files are in place. */
 export function givenAwayProblems(definition: AppDefinition, filesOf: FilesOf): readonly string[] {
   return commandsOf(definition).flatMap(([field, command]) => {
@@ -45,7 +44,6 @@ export function givenAwayProblems(definition: AppDefinition, filesOf: FilesOf): 
   });
 }
 
-// i[impl app.root-migration]
 /** A program such as `npm` or `sh -c` reaches the service's files without naming one, so `givenAwayProblems` cannot see them. */
 export function rootMigrationWarnings({ user, migrate, render }: AppDefinition): readonly string[] {
   if (user !== 'root' || migrate === undefined || migrate.user !== undefined) return [];

@@ -36,7 +36,6 @@ export function hiddenEnds(output: string, secrets: readonly string[]): string {
   return hiddenTail(head, secrets).text + hiddenTail(output, secrets).text;
 }
 
-// i[impl app.earlier-secrets]
 /**
  * Hides the secrets of a file that the node wrote with other values, which it may no longer know. `wanted` is the next
  * content of the file, and shows where a secret stands. `forms.whole` are those of whole values.

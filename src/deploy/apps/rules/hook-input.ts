@@ -35,7 +35,6 @@ export interface HookNews {
   readonly changes: readonly ParamChange[];
 }
 
-// i[impl app.environment]
 /** `PARAM_` and the name in capitals, hyphens as underscores. */
 export function paramVariable(name: string): string {
   return `PARAM_${name.toUpperCase().replaceAll('-', '_')}`;
@@ -85,7 +84,6 @@ function oldVariables({ values, changes }: HookNews): Variable[] {
   );
 }
 
-// i[impl app.stdin]
 /** One line of JSON: everything, whatever its size. Params in the order of the definition. */
 export function hookInput(news: HookNews): string {
   const { app, operation, reason, groveSeq, values, changes } = news;

@@ -17,7 +17,6 @@ type OperationStep =
   | { readonly kind: 'signal'; readonly signal: AppSignal }
   | { readonly kind: 'restart'; readonly restart: AppRestart };
 
-// i[impl app.steps]
 /**
  * An installation renders the files, and runs `install` and `migrate`. A change renders them, runs `migrate` and `on_change`, and then
  * signals or restarts.

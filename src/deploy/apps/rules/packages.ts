@@ -37,7 +37,6 @@ export function readPackage(entry: string): WantedPackage {
   return { entry, name, version: rest.length === 0 ? null : rest.join('='), isRemoval };
 }
 
-// i[impl app.packages-named]
 /** Null for an entry that apt cannot take for an option, a pattern, a file or a release. */
 export function packageProblem(entry: string): string | null {
   if (entry.length > packageEntryCharactersMax)
@@ -69,7 +68,6 @@ export function isBroken(found: KnownPackage | undefined): boolean {
   return ['half-installed', 'unpacked', 'half-configured'].includes(found?.state ?? '');
 }
 
-// i[impl app.packages-judged]
 /** How the machine differs from the entry; null when it does not. */
 export function packageDifference(wanted: WantedPackage, known: readonly KnownPackage[]): string | null {
   const { name } = wanted;

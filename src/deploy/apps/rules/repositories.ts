@@ -83,7 +83,6 @@ export function sourceName(written: string): string {
   return (place.match(/[^/ ]+/g) ?? []).join('/');
 }
 
-// i[impl app.debconf]
 /** Null for one line that `debconf-set-selections` takes. The text never shows the answer. */
 export function answerProblem(line: string): string | null {
   const type = /^[a-z0-9]\S*[ \t]+\S+\/\S+[ \t]+(\S+)(?:[ \t].*)?(?<!\\)$/.exec(line)?.[1];

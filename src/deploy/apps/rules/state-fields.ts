@@ -42,7 +42,6 @@ export const paramStateFields = [...paramFieldsOfAll] as const;
 /** The `fields` with which this program asks `/apps/show`. */
 export const knownStateFields: readonly string[] = [...appStateFields, ...paramStateFields];
 
-// i[impl apps.round-trip]
 /** `shown` without the fields that are not in `defined`, its part of the definition, and that the client does not know. */
 export function withKnownFields<Shown extends object>(
   of: 'app' | 'param',

@@ -26,7 +26,6 @@ export function leftSecretsTable(connection: Writer): Pick<AppStore, 'leftSecret
   return { leftSecrets: (targets) => inFiles.all(JSON.stringify(targets)), formerSecrets: () => all.all() };
 }
 
-// i[impl app.left-secrets]
 /** Part of a transaction, before an app is removed or gets a definition with only the `staying` targets. */
 export function leftSecretsWriter(connection: Writer): (app: string, staying: readonly string[]) => void {
   const keep = connection.prepare(

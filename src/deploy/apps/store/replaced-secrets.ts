@@ -11,7 +11,6 @@ export function replacedSecretsTable(connection: Writer): Pick<AppStore, 'replac
   return { replacedSecrets: (app) => all.all(app) };
 }
 
-// i[impl app.replaced-secrets]
 /** Part of a change's transaction, before the values of the named params are replaced or dropped. */
 export function replacedSecretsWriter(connection: Writer): (app: string, names: readonly string[]) => void {
   const keep = connection.prepare(

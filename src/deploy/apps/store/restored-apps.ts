@@ -20,7 +20,6 @@ import { appsIn, recordedApps } from './recorded-apps.ts';
 
 type Store = NodeStore & DeployTables;
 
-// i[impl restore.apps]
 /** Returns the apps that run once after the start. `at`: RFC 3339 UTC. */
 export function markAppsRestored(store: Store, at: string): readonly string[] {
   const seq = store.inForce()?.payload.seq ?? 0;

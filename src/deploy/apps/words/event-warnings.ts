@@ -2,7 +2,6 @@
 import { shortFingerprint } from '../../../protocol/index.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 
-// i[impl daemon.log-levels]
 /** Null for a routine event, and for one of the node. */
 export function eventWarning(given: { readonly type: string }): string | null {
   const event = given as DeployEvent;

@@ -35,7 +35,6 @@ interface Spread {
   readonly singles: number;
 }
 
-// i[impl fleet.differing]
 /** The words for the values of one app. */
 export class RunningWords {
   readonly #spreads: ReadonlyMap<string, Spread>;
@@ -66,7 +65,6 @@ export class RunningWords {
     return text || versionText(app);
   }
 
-  // i[impl fleet.counted]
   /** Leaves out or masks the values that would make a group of each site. */
   #countable(all: FollowedValues): FollowedValues {
     const masked = (one: FollowedValue) => (one.source === 'own' ? { ...one, value: '(per site)' } : one);

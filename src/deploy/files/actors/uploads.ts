@@ -40,7 +40,6 @@ const unfinishedMax = 16;
 const noHolderMs = 5_000;
 const done = { ok: true, value: null } as const;
 
-// i[impl sources.upload]
 export class Uploads implements SourceUploads {
   /** By the hash of the object, the least recently continued first. */
   readonly #unfinished = new Map<string, UnfinishedObject>();
@@ -88,7 +87,6 @@ export class Uploads implements SourceUploads {
     return { ok: true, value: { lacking: lacking.value, next } };
   }
 
-  // i[impl sources.packed]
   put(source: ObjectRef, { sha256, offset, bytes, packed }: UploadPiece): Result<null, Refusal> {
     const holding = this.#needs.sources.resumeUpload(source);
     const size = holding?.sizeOf(sha256);
@@ -114,7 +112,6 @@ export class Uploads implements SourceUploads {
     return done;
   }
 
-  // i[impl sources.fetched-back]
   fetch(source: ObjectRef): FetchOutcome {
     const { sources } = this.#needs;
     sources.fetchUnnamed(source, true);
@@ -128,7 +125,6 @@ export class Uploads implements SourceUploads {
     return this.#flush(this.#needs.sources.beginUpload(source, { wasScanned: true }).objects);
   }
 
-  // i[impl sources.once]
   /** Verifies and flushes the objects that the store has, and returns the others. */
   async #secure(
     holding: Holding,

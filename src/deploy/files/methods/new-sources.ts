@@ -52,7 +52,6 @@ export function newSources(node: DeployNode, change: Change): readonly NewSource
   });
 }
 
-// i[impl sources.before-signing]
 /** Null when the leader has flushed all of them; in a dry run, when it could. */
 export async function secureSources(
   node: DeployNode,
@@ -63,7 +62,6 @@ export async function secureSources(
   const lacking = introduced.filter(
     ({ source }) => !(dry_run && will_upload.includes(source.sha256)) && !node.system.uploads.holds(source),
   );
-  // i[impl sources.fetched-back]
   // A backup has no sources, but members keep those of their previous release.
   const outcomes = await Promise.all(
     lacking.map(({ source }) => (isGoingBack ? awaitFetch(node, source) : 'failed')),

@@ -28,7 +28,6 @@ export function fileChanges(before: Manifest | null, after: Manifest): FileChang
   return { added, changed, deleted: [...left.keys()] };
 }
 
-// i[impl sources.listed]
 /** An indented line for each kind of change, so that many new files hide no deleted one. */
 export function fileChangeLines(changes: FileChanges): readonly string[] {
   return Object.entries(changes)

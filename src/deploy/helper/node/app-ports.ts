@@ -31,7 +31,6 @@ interface AppPortsOptions extends Omit<SystemAppsOptions, 'local' | 'shares' | '
 
 export function createAppPorts(options: AppPortsOptions): AppPorts {
   const { dataDir, fingerprint, log, clock, environment, seals } = options;
-  // i[impl app.own-node]
   const added = { [dataDirectoryVariable]: resolve(dataDir) };
   const runner = createHookRunner({ clock, environment, node: fingerprint, added });
   const first = beFirstProcess({ clock, log, isOwnChild: runner.owns });

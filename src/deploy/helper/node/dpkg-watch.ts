@@ -10,7 +10,6 @@ const entry = /^Package: (\S+)\n(?:(?:Essential|Protected): .*\n)*Status: \S+ \S
 
 type PackageState = readonly [name: string, state: string];
 
-// i[impl app.dpkg-broken]
 /** What the looks have found. It outlives the actor, so that a replacement does not report broken packages as mended. */
 export class DpkgWatch {
   /** The packages that stay unfinished. */

@@ -14,7 +14,6 @@ export function isSandboxed(environment: { readonly [name: string]: string | und
   return /^NoNewPrivs:\s*1$/m.test(readFileSync('/proc/self/status', 'utf8'));
 }
 
-// i[impl app.sandbox-named]
 /** For apps without `user`. */
 export function inSandbox(perform: Perform): Perform {
   return (call, hear) =>
@@ -30,7 +29,6 @@ function explained(outcome: ChangeOutcome): ChangeOutcome {
   return { ...outcome, failure: { ...failure, message } };
 }
 
-// i[impl app.sandbox-named]
 /** What will seem to work and does not, for the moment at which an app is applied. */
 export function sandboxDoubts({
   user,

@@ -189,7 +189,6 @@ export class SystemApps {
   }
 }
 
-// i[impl apps.system-installed]
 /** `details.system_app` tells the command line of root what to do before it asks again. */
 function mismatch(found: InstalledApps | string, app: string, wanted: AppDefinition | null): Refusal | null {
   if (typeof found === 'string') return { code: 'requirements_invalid', message: found, details: { app } };

@@ -23,7 +23,6 @@ export const failedReleasesNote = declareNote<readonly string[]>('failedReleases
 /** More than the history has versions. */
 const failedMax = 256;
 
-// i[impl release.failed]
 /** The notes that change in the transaction of `after`. A new value can hide those on other levels, so all definitions of its app are judged. */
 export function releaseNotesAfter(
   sources: ReportSources,

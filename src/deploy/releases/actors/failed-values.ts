@@ -49,7 +49,6 @@ const failedMax = 256;
 /** Earlier versions that one publish reads, for the reports of members that are behind. */
 const earlierReadMax = 5;
 
-// i[impl settings.failed-value]
 /** The notes that change in the transaction of `after`. */
 export function valueNotesAfter(
   ports: Ports,

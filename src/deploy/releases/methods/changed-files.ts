@@ -5,7 +5,6 @@ import type { DeployCaller } from '../../method.ts';
 import { fileChangeLines, fileChanges, type ObjectRef, pinsIn, readManifest } from '../../rules.ts';
 import type { ListedChange } from './results.ts';
 
-// i[impl release.changed-files]
 /** Adds nothing where the leader lacks a list, and for the role `read`, which learns the names of carried files nowhere else. */
 export function withChangedFiles({ node, role }: DeployCaller, change: HistoryChange): ListedChange {
   if (change.change !== 'param-set' || role === 'read') return change;

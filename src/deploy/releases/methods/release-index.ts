@@ -51,7 +51,6 @@ interface VersionSummary {
 const summaries = new StoreCache<VersionSummary>();
 const indexes = new WeakMap<DeployStore, { readonly key: string; readonly index: ReleaseIndex }>();
 
-// i[impl release.name]
 export async function releaseIndex({ store, system, clock }: DeployView): Promise<ReleaseIndex> {
   const [key, last] = [system.membership?.version.hash ?? '', indexes.get(store)];
   if (last?.key === key) return last.index;

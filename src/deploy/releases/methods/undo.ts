@@ -57,7 +57,6 @@ interface ThreeVersions {
 /** Versions that are searched first. */
 const recentMax = 20;
 
-// i[impl settings.undo]
 export async function undoVersion(
   call: DeployCaller,
   request: UndoRequest,
@@ -161,7 +160,6 @@ async function undo(call: DeployCaller, current: Payload, seq: number, options: 
   return undoSettings(call, { before: before.value, after: after.value, current }, options);
 }
 
-// i[impl settings.undo-gap]
 function refuseGap({ clock }: DeployView, current: Payload, seq: number, previous: HistoryEntry): Refused {
   const { seq: previous_seq, created_at } = previous;
   const age = spanText(clock.now() - (parseTimestamp(created_at) ?? 0));

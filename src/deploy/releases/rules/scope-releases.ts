@@ -62,7 +62,6 @@ function isRuledOut(standing: ReleaseEntry['standing']): boolean {
   return standing === 'failed' || standing === 'unpromoted';
 }
 
-// i[impl release.rollback]
 /**
  * The newest listed entry that is not in force, the listed entry before it, and the entries after it, newest first.
  * A known failure rules out an unknown entry.
@@ -125,7 +124,6 @@ function addOutcomes(known: Outcomes, { entries }: ScopeReleases, members: reado
   return { ...known, ranOn: [...ranOn], failedOn, membersCount: members.length, isUnclear, fallback };
 }
 
-// i[impl release.completed]
 /** Notes that the release was in force in the version `seq`, whose reports this leader has not seen. */
 export function withoutReports(place: ScopeReleases, seq: number): ScopeReleases {
   const { inForce } = place;
@@ -157,7 +155,6 @@ export function isUndecided({ inForce }: ScopeReleases): boolean {
   );
 }
 
-// i[impl release.record]
 /** The standing that an entry has, or would get if a version replaced it now. */
 export function standingAt({ inForce }: ScopeReleases, entry: ReleaseEntry): ReleaseEntry['standing'] {
   if (inForce?.digest !== entry.digest) return entry.standing;
@@ -179,7 +176,6 @@ interface PlaceVersion {
   readonly keepsTrial: boolean;
 }
 
-// i[impl release.record]
 /** The log after a version. */
 export function withVersion(place: ScopeReleases, version: PlaceVersion): ScopeReleases {
   const { release, tried, membersCount, isRollback, keepsTrial } = version;

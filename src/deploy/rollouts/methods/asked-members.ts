@@ -133,7 +133,6 @@ function named(members: readonly JudgedMember[]) {
   return members.map(({ fp, label }) => ({ fingerprint: fp, label }));
 }
 
-// i[impl settings.set-again]
 /** An operator who sees an undo and sets the value again can be quicker than the member's report. */
 async function undoneOn(
   parts: Sources,

@@ -27,7 +27,6 @@ import type { Published, Restarted, Resumed, Retried } from './publish/results.t
 type RetryRequest = ChangeOptions & { readonly app?: string | undefined; readonly on?: string | undefined };
 type AppRequest = ChangeOptions & { readonly app: string; readonly on: string };
 
-// i[impl settings.retry]
 /** Publishes the request even if no report shows a failure, because a report may be on its way or its member off. */
 export async function retryApps(
   call: DeployCaller,
@@ -45,7 +44,6 @@ export async function retryApps(
   ]);
 }
 
-// i[impl settings.restart]
 /** Publishes the request also for members whose app does not work by their last report: each member decides. */
 export async function restartApp(
   call: DeployCaller,
@@ -76,7 +74,6 @@ export async function restartApp(
   return answer(published.value, { restart }, notes);
 }
 
-// i[impl settings.resume]
 /** Publishes the request also for members whose last report shows no hold, because that report may be outdated. */
 export async function resumeApp(
   call: DeployCaller,
@@ -141,7 +138,6 @@ async function unknownApp(
   return { app, hint: didYouMean(app, known) ?? 'see `apps fleet`' };
 }
 
-// i[impl settings.set-again]
 /**
  * Follows a `set`, whose answer is `set`, with a retry if members have undone that very value. They had it already when the `set`
  * changed nothing, or when it gave a group or a member the value that they got from another level.

@@ -15,7 +15,6 @@ import type { JudgedMember } from '../../rules.ts';
 
 type Sources = Pick<DeployView, 'system' | 'clock' | 'ownFingerprint'>;
 
-// i[impl fleet.machines]
 export function machineOf(parts: Sources, member: JudgedMember): { readonly machine?: MemberMachine } {
   const site = siteOf(parts, member);
   if (site?.machine == null) return {};
@@ -34,7 +33,6 @@ export function machineOf(parts: Sources, member: JudgedMember): { readonly mach
   return { machine };
 }
 
-// i[impl fleet.repaired]
 export function repairOf(parts: Sources, member: JudgedMember, app: string): Pick<MemberApp, 'repaired'> {
   // This is asked for each app of each member, and few reports have the field.
   const mayHaveOne =

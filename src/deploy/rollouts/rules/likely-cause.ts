@@ -156,7 +156,6 @@ export function lossSuspects(
     .reverse();
 }
 
-// i[impl settings.undo-failed]
 /** The oldest of the values that an app could not take began the failure, and the others came on top. */
 function startOfFailure(
   fingerprint: string,

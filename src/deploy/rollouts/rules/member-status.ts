@@ -173,7 +173,6 @@ function judgeHolder(
 ): MemberVerdict {
   const sinceMs = heard?.sinceMs ?? null;
   if (hasUnseenLoss === true) return verdict('failing', sinceMs, 'lost-data');
-  // i[impl signing.up-to-date]
   const obstacle = assigned.length === 0 ? null : appObstacle(heard?.report);
   if (obstacle !== null) return verdict('failing', sinceMs, obstacle);
   if (lacksKey) {

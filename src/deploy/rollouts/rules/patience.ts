@@ -85,7 +85,6 @@ export const fullPatience: Patience = {
   checks: new Map(),
 };
 
-// i[impl ctl.wait]
 /** With a `timeout` of its own, a command also waits for an operator to free a stuck member. */
 export function patienceAfter(before: Patience, wait: Wait, seen: Seen): Patience {
   const { awaited, prospect, waitedMs } = seen;
@@ -129,7 +128,6 @@ function defaultSeconds(awaited: readonly WatchedMember[], longestSeconds: numbe
   return timeoutDefaultSeconds + Math.max(0, ...appsSeconds);
 }
 
-// i[impl ctl.wait-check]
 /** `failing`: the members whose count has risen, because a member reports the last failure also while the fix runs. */
 function countChecks(before: Patience['checks'], { awaited, waitedMs }: Seen, seq: number) {
   const checks = new Map(before);
@@ -143,7 +141,6 @@ function countChecks(before: Patience['checks'], { awaited, waitedMs }: Seen, se
   return { checks, failing };
 }
 
-// i[impl ctl.wait-retried]
 function countTries(before: Patience['tries'], awaited: readonly WatchedMember[]): Patience['tries'] {
   if (awaited.some(({ apps }) => (apps?.waiting ?? 0) > 0)) return new Map();
   const tries = new Map(before);

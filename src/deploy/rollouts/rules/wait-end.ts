@@ -64,7 +64,6 @@ export interface WaitState<Member> {
 
 const begun: WaitState<never> = { end: null, awaited: [], excused: [], away: [], patience: fullPatience };
 
-// i[impl ctl.wait]
 /** `before`: the result for the previous poll of this wait. */
 export function judgeWait<Member extends WatchedMember>(
   wait: Wait,
@@ -98,7 +97,6 @@ export function judgeWait<Member extends WatchedMember>(
   return { ...state, end: windows ? 'windows' : patience.end };
 }
 
-// i[impl ctl.trial-wait] i[impl ctl.green-is-published]
 /** There is no default time-out, because the leader bounds every wait of a trial and then pauses it. */
 function judgeTrialWait(
   { timeout = Number.POSITIVE_INFINITY, promote }: Wait,
@@ -114,7 +112,6 @@ function judgeTrialWait(
   return { ...begun, end: waitedMs >= timeout * 1_000 ? 'timed-out' : null };
 }
 
-// i[impl ctl.wait-change] i[impl ctl.absent-members]
 function sortMembers<Member extends WatchedMember>(
   { seq = 0, all, absent }: Wait,
   { rollout, progress }: VersionPoll<Member>,

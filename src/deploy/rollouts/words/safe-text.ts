@@ -5,7 +5,6 @@ import { naturalOrder } from '../../../text/index.ts';
 export const valueCharactersMax = 120;
 const sentenceCharactersMax = 2_000;
 
-// i[impl ctl.printable]
 /** Text from the network, on one line, safe for a terminal. */
 export function safe(text: string, charactersMax = valueCharactersMax): string {
   return printable(text, charactersMax);

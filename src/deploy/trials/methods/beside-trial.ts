@@ -37,7 +37,6 @@ import { displacedTrial, unbegunTrial } from './trial-members.ts';
 
 type PublishResult = Result<Published, Refusal>;
 
-// i[impl settings.heading]
 /** `planned` may unset places that only a trial has. */
 export async function publishBesideTrial(
   call: DeployCaller,

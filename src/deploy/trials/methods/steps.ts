@@ -117,7 +117,6 @@ function wideningOf(
   return wave.ok ? { ok: true, value: chooseNextWave(node, wave.value) } : wave;
 }
 
-// i[impl settings.during-trial]
 /**
  * Refuses a command about a tried place even if it changes nothing. Whoever sets the earlier value again means to take the
  * tried one back, and would see a success while the trial goes on to its promotion.
@@ -135,7 +134,6 @@ export function refuseTried(current: Payload, isMeant: (place: Place) => boolean
 /** Params that the note names. */
 const namedMax = 5;
 
-// i[impl settings.during-trial]
 /** For a change that describes a whole state, and leaves the trial running. */
 export function trialNotes({ trial }: Payload): readonly string[] {
   if (trial === undefined) return [];

@@ -269,7 +269,6 @@ function endedIn(
 
 const outputsMax = 3;
 
-// i[impl fleet.output]
 /** What the commands printed whose failure aborted the trial. */
 export function outputsOfTrial(
   { store, system }: TrialSources,

@@ -35,7 +35,6 @@ export function keptNames(
     .filter((name) => followersOf(name) > 0 && !isOnlyOfPrograms(name));
 }
 
-// i[impl signing.trials]
 /** The params of the apps that a trial gave the member, and that ended with its abort. */
 export function endedApps({ fp }: JudgedMember, tried: Payload, current: Payload): readonly string[] {
   const arrived = arrivingApps(withoutTrial(tried), tried, fp);

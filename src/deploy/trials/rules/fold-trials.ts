@@ -17,7 +17,6 @@ export interface Folded<Version> {
   readonly changes: readonly HistoryChange[];
 }
 
-// i[impl ctl.folded-history]
 /** `entries` are newest first. A trial takes the place of its newest version. */
 export function foldTrials<Version extends Entry>(entries: readonly Version[]): readonly Folded<Version>[] {
   const folds = new Map<number | Version, Folded<Version>>();

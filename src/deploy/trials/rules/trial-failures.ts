@@ -37,7 +37,6 @@ export function notedSetbacks(
   });
 }
 
-// i[impl notify.aborted]
 /** The notes have these facts only for the last failed trial. */
 export function trialFailures(
   id: number,

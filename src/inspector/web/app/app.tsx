@@ -79,7 +79,6 @@ function Main({ view }: { readonly view: View }) {
   );
 }
 
-// w[impl view.silent]
 function Silence() {
   const since = silentSince.value;
   if (since === null) return null;

@@ -52,7 +52,6 @@ export function Header({ view, isTrace }: { readonly view: View; readonly isTrac
   );
 }
 
-// w[impl view.header]
 function ThisNode({ view }: { readonly view: View }) {
   const known = status.value;
   const { value: standing, staleSince, refusal } = standingQuery.value;

@@ -26,7 +26,6 @@ const stayingMax = 100;
 const notices = signal<readonly Notice[]>([]);
 let last = 0;
 
-// w[impl view.result]
 export function notify(text: string, tone: Notice['tone'] = 'done', notes: readonly Note[] = []): void {
   last += 1;
   const id = last;

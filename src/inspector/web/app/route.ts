@@ -26,7 +26,6 @@ interface Place {
   readonly options?: Options;
 }
 
-// w[impl view.addresses]
 export const route = signal<Route>(read());
 
 addEventListener('hashchange', () => {

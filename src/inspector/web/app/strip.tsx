@@ -19,7 +19,6 @@ const recentMs = 15 * 60_000;
 /** What the strip said when it was dismissed. A new version or a new trouble brings it back. */
 const dismissed = signal('');
 
-// w[impl view.strip]
 export function Strip() {
   const { value: standing, staleSince } = standingQuery.value;
   if (standing === null || !standing.is_complete || standing.seq === 1) return null;

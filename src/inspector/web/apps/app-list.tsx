@@ -152,7 +152,6 @@ function Act({ app, method, text, done }: ActProps) {
   );
 }
 
-// w[impl view.output]
 /** What was run for an app, with what it printed: a command that failed says why there. */
 function Runs({ app, runs }: { readonly app: string; readonly runs: readonly AppRun[] }) {
   if (runs.length === 0) return null;

@@ -60,7 +60,6 @@ export function CreateAppFromDialog() {
 /** The answer of `/apps/apply` with `dry_run`. */
 type Preview = Extract<ResultOf<'/apps/apply'>, { readonly files: unknown }>;
 
-// w[impl view.change-app]
 export function ChangeAppDialog({ app }: { readonly app: ShownApp }) {
   const name = app.app;
   const draft = useDraft(`change app ${name}`, definitionText(app));

@@ -13,7 +13,6 @@ export interface PublishDelays {
   readonly slowestMs: number | undefined;
 }
 
-// w[impl view.convergence]
 export function delaysOf({ seq, at, reached }: Publish): PublishDelays {
   const own = about.value?.fingerprint ?? '';
   const marks = [...reached, ...(at === null ? [] : [{ fingerprint: own, at }])];

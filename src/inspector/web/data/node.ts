@@ -112,7 +112,6 @@ export function nameOf(fingerprint: string): string {
   return labelOf(fingerprint) ?? fingerprint.slice(0, 8);
 }
 
-// w[impl view.refused-value]
 /** Whether a value of the grove does not fit this app of the node, which then runs with an earlier one. */
 export function refusesValue(app: string): boolean {
   return mappingsQuery.value.value?.some((one) => one.app === app && one.state === 'incompatible') ?? false;

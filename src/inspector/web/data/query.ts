@@ -129,7 +129,6 @@ export function refresh(): Promise<void> {
   return new Promise((resolve) => refreshes.set(id, resolve));
 }
 
-// w[impl view.silent]
 /** Takes the answers from the feed, and notices when they stay away. */
 export function followQueries(): void {
   onFrame(takeFrame);
@@ -163,7 +162,6 @@ function takeFrame(frame: FeedFrame): void {
   if (frame.type === 'round' || frame.type === 'pause') takeBeat(frame);
 }
 
-// w[impl view.delayed]
 function takeBeat(frame: Extract<FeedFrame, { type: 'round' | 'pause' }>): void {
   heardAt = Date.now();
   const wasMeasuring = measuring !== null;

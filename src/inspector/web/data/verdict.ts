@@ -64,7 +64,6 @@ function worstCategory(counts: CategoryCounts): StatusCategory {
   return statusCategories.find((category) => counts[category] !== undefined) ?? 'follows';
 }
 
-// w[impl view.header]
 /** Green only when both answers are there and fresh, every member is up to date, and the node has no problem. */
 export function groveVerdict(
   status: GroveStatus | null,

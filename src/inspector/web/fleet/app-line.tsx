@@ -158,7 +158,6 @@ export function RetryButton({ status, app, member }: RetryButtonProps) {
   );
 }
 
-// w[impl view.site]
 function SiteButton({
   kind,
   status,

@@ -43,7 +43,6 @@ export function AppsView() {
   );
 }
 
-// w[impl view.fleet]
 function Apps({ status }: { readonly status: StatusInGrove }) {
   const [offset, turnTo] = useState(0);
   const reading = useLast(query('/grove/apps', { offset, limit: rowsPerPage, members_limit: troubledMax }));

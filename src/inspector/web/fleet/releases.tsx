@@ -19,7 +19,6 @@ export function hasReleases({ definitions, waiting_definitions, failed_definitio
   return definitions.length > 0 || (waiting_definitions ?? failed_definitions) !== undefined;
 }
 
-// w[impl view.releases]
 export function AppReleases({ app }: { readonly app: FleetApp }) {
   const counted = (releases: FleetApp['waiting_definitions'], words: string) =>
     (releases ?? []).map((release) => ({

@@ -21,7 +21,6 @@ function leadersChoice(preview: ResultOf<'/grove/rollback'> | null): string {
   return preview?.unproven ? 'an earlier release, which may have failed' : 'the last good release';
 }
 
-// w[impl view.releases]
 export function RollbackDialog({ app, advised }: Opened) {
   return (
     <Dialog title={`Roll back ${app}`}>

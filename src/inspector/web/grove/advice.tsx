@@ -177,7 +177,6 @@ interface AdviceProps {
   readonly member?: About;
 }
 
-// w[impl view.advice]
 export function Advice({ text, actions = [], member }: AdviceProps) {
   const inline: JSX.Element[] = [];
   const appended: JSX.Element[] = [];

@@ -14,7 +14,6 @@ import { SuccessionDialogs } from '../node/dialogs-succession.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
 import { type OpenDialog, openDialog } from './dialog-state.ts';
 
-// w[impl view.dangerous]
 export function Dialogs() {
   const open = openDialog.value;
   return open === null || open.kind === 'given' ? null : dialogOf(open);

@@ -10,7 +10,6 @@ export function findText(): string {
   return (route.value.options.find ?? '').slice(0, findCharactersMax);
 }
 
-// w[impl view.find]
 /** Whether one of the texts contains the search text, whatever their case and accents. An empty search matches every text. */
 export function isFound(...texts: readonly (string | null)[]): boolean {
   const part = foldForSearch(findText().trim());

@@ -2,7 +2,6 @@
 import type { RequestActor } from '../../contract.ts';
 import type { History } from '../data/node.ts';
 
-// w[impl view.authors]
 /**
  * The author of a change. Only the node that received the operator's request knows the operator; other nodes know
  * the leader's signature.

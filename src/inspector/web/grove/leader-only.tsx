@@ -5,7 +5,6 @@ import { about, can, nameOf } from '../data/node.ts';
 
 export type StatusInGrove = Extract<GroveStatus, { is_member: true }>;
 
-// w[impl view.roles]
 /** Whether this node leads, and this page may call `method` on it. */
 export function leads(status: StatusInGrove, method: MethodName): boolean {
   return status.role === 'leader' && can(method) && status.state !== 'revoked';
@@ -19,7 +18,6 @@ interface LeaderOnlyProps {
   readonly children: ComponentChildren;
 }
 
-// w[impl view.actions]
 export function LeaderOnly({ status, method, what, children }: LeaderOnlyProps) {
   if (leads(status, method)) return <>{children}</>;
   if (about.value?.read_only === true) return <p class="note">This page only reads.</p>;

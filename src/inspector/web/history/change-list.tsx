@@ -114,7 +114,6 @@ function Releases({ change }: { readonly change: ParamChange }) {
   );
 }
 
-// w[impl view.history]
 /** Of values with several lines only what differs. */
 function OldAndNew({ change }: { readonly change: ParamChange }) {
   const { name, old_value: from, new_value: to } = change;

@@ -12,7 +12,6 @@ import { Timeline } from './timeline.tsx';
 const versionsAtFirst = 25;
 const versionsMore = 100;
 
-// w[impl view.history]
 export function HistoryView() {
   return <InGrove title="History">{() => <Versions />}</InGrove>;
 }

@@ -11,7 +11,6 @@ interface RevertDialogProps extends RevertTarget {
   readonly hash?: string | undefined;
 }
 
-// w[impl view.revert]
 export function RevertDialog({ seq, hash, names = [], level }: RevertDialogProps) {
   const [secrets, setSecrets] = useState(false);
   const [groups, setGroups] = useState(false);

@@ -12,7 +12,6 @@ const flashMs = 900;
 /** A transition taken again within this time keeps its highlight. */
 const flashAgainMs = 150;
 
-// w[impl view.live]
 export class LiveChart {
   private readonly states = new Map<string, Element>();
   private readonly parts = new Map<number, readonly Element[]>();

@@ -4,7 +4,6 @@ import type { Timeline, TimelineEntry } from '../data/timeline.ts';
 import { isFailure, toneOf } from './meanings.ts';
 import { causeOf } from './row-words.ts';
 
-// w[impl view.causes]
 /** Returns a function that takes every record in order, and says whether it only passes on an earlier failure. */
 export function echoFinder({ isLive, actors }: Timeline): (record: TimelineEntry['record']) => boolean {
   /** By actor. A step is recorded before the events that it sends. */

@@ -19,7 +19,6 @@ interface Box {
   readonly look: string;
 }
 
-// w[impl view.gossip]
 export function GossipView() {
   const gossip = contexts.value.get(selectedActor.value ?? '')?.gossip;
   return (

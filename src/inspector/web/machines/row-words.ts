@@ -4,7 +4,6 @@ import type { Timeline, TimelineEntry } from '../data/timeline.ts';
 import { appOf, baseName } from './actor-names.ts';
 import { toneOf } from './meanings.ts';
 
-// w[impl view.causes]
 /** `label` is the event's type, or the state that was entered. */
 export function rowWords(timeline: Timeline, record: TimelineEntry['record'], label: string): string {
   const named = (app: string | null, words: string) => (app === null ? words : `${app}: ${words}`);

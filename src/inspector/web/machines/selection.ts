@@ -29,7 +29,6 @@ export const cursor = signal<number | null>(null);
 /** The newest entry when the live view was paused. Later ones appear after it continues. */
 export const haltedAt = signal<number | null>(null);
 
-// w[impl view.machines-address]
 const addressedPart = computed(() => parts.find((name) => name === route.value.path[0]) ?? 'events');
 /** The actor as the address names it. */
 export const wantedActor = computed(() => {

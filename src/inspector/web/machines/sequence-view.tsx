@@ -21,7 +21,6 @@ const timeWidth = 96;
 /** The rows above the selected one, when a trace opens on a violation or the filter changes. */
 const leadRows = 14;
 
-// w[impl view.steady]
 export function SequenceView() {
   const timeline = useTimeline(drawEveryMs);
   const wanted = filter.value;

@@ -17,7 +17,6 @@ interface StateStep {
 
 type Definition = Pick<PageChart, 'transitions' | 'begins'>;
 
-// w[impl view.trace-steps]
 export function transitionsTaken(
   definition: Definition,
   { event, before, after }: StateStep,

@@ -33,7 +33,6 @@ const lifetimes: { readonly [text: string]: number } = {
   '1 year': 365 * 86_400,
 };
 
-// w[impl view.add-machines]
 export function AddMachinesDialog() {
   const [created, setCreated] = useState<Created | null>(null);
   return (

@@ -11,7 +11,6 @@ interface GroupsDialogProps {
   readonly done?: (() => void) | undefined;
 }
 
-// w[impl view.groups]
 export function GroupsDialog({ members, done }: GroupsDialogProps) {
   const present = [...new Set(members.flatMap(({ groups }) => groups))];
   const [adds, setAdds] = useState(true);

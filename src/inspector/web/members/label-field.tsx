@@ -48,7 +48,6 @@ interface LabelFieldProps {
   readonly replacement: Replacement;
 }
 
-// w[impl view.replace]
 export function LabelField({ value, change, replacement: { holder, isMeant, mean } }: LabelFieldProps) {
   return (
     <>

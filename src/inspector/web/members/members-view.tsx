@@ -34,7 +34,6 @@ function filterOf(): MembersWanted {
   };
 }
 
-// w[impl view.members]
 function Members({ status }: { readonly status: StatusInGrove }) {
   const filter = filterOf();
   const number = Math.max(1, Number.parseInt((route.value.options.page ?? '').slice(0, 6), 10) || 1);

@@ -12,7 +12,6 @@ import { momentText } from '../parts/time.tsx';
 
 export const tokensQuery = query<readonly TokenRow[]>('/page/tokens', { time_zone: timeZone });
 
-// w[impl view.add-machines]
 export function Tokens() {
   return (
     <Loaded of={tokensQuery} what="the tokens">

@@ -16,7 +16,6 @@ const shownMax = 60;
 /** Links come and go by the dozen: they are shown on request. */
 const withRoutine = signal(false);
 
-// w[impl view.steady]
 export function Activity() {
   useEffect(followEvents, []);
   // Whoever has scrolled down reads on undisturbed: the list stands still until it is back at its head.

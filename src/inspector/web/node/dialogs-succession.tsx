@@ -23,7 +23,6 @@ import { RecoveryKeyField, recoveryParams, recoveryProblem } from './recovery-ke
 
 const linksQuery = query<readonly PeerStatus[]>('/page/links');
 
-// w[impl view.dangerous]
 export function SuccessionDialogs() {
   const open = openDialog.value as SuccessionDialog;
   // What these dialogs offer depends on the standbys.
@@ -132,7 +131,6 @@ function HandOverDialog({ member: { fingerprint, label } }: { readonly member: M
   );
 }
 
-// w[impl view.take-back]
 function TakeBackDialog() {
   return (
     <ChangeDialog

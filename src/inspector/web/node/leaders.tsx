@@ -28,7 +28,6 @@ interface LeadersProps {
   readonly succession: Succession;
 }
 
-// w[impl view.former-leaders]
 function Who({ status, succession: { standbys, recovery_key, can_still_lead = [] } }: LeadersProps) {
   const others = can_still_lead.filter(({ is_destroyed }) => !is_destroyed);
   return (

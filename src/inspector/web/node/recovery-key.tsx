@@ -80,7 +80,6 @@ export function recoveryProblem(text: string): string | null {
     : 'This is not the recovery key of this grove.';
 }
 
-// w[impl view.recovery-key]
 /** What the recovery key signs, as a param of the request; nothing for an empty field. */
 export function recoveryParams(text: string, leaderFingerprint: string) {
   const seed = seedInRecoveryKeyFile(text);

@@ -9,7 +9,6 @@ import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { capitalised } from '../parts/sentence.tsx';
 
-// w[impl view.standing]
 export function Failure({
   failure,
   hasDetails,

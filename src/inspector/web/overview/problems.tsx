@@ -4,7 +4,6 @@ import { Advice } from '../grove/advice.tsx';
 import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 
-// w[impl view.revoked]
 export function Problems({ status }: { readonly status: GroveStatus }) {
   const { problems } = status;
   const sorted = problems.toSorted((a, b) => Number(b.gravity === 'grave') - Number(a.gravity === 'grave'));
@@ -29,7 +28,6 @@ export function Problems({ status }: { readonly status: GroveStatus }) {
   );
 }
 
-// w[impl view.advice]
 /** What is worth doing while nothing is wrong. */
 export function Advices({ status: { advice = [] } }: { readonly status: StatusInGrove }) {
   if (advice.length === 0) return null;

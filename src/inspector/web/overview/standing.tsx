@@ -11,7 +11,6 @@ import { Failure } from './failure.tsx';
 
 const moodTones = { good: 'good', working: 'busy', bad: 'bad' } as const;
 
-// w[impl view.standing]
 export function Standing({ standing }: { readonly standing: GroveStanding }) {
   const { sentences, brief, counts, named, is_complete } = standing;
   const [first, ...rest] = brief?.sentences ?? sentences;

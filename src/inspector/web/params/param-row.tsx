@@ -22,7 +22,6 @@ interface ParamRowProps {
 
 const levelsShown = 5;
 
-// w[impl view.levels]
 export function ParamRow({ name, values, canChange }: ParamRowProps) {
   const [isOpen, open] = useState(false);
   const [isWhole, showWhole] = useState(false);

@@ -162,7 +162,6 @@ function Overridden({ name }: { readonly name: string }) {
   return <p class="hint">Except for {membersText(count)} with a group’s or an own value.</p>;
 }
 
-// w[impl view.dangerous]
 export function UnsetDialog({ value }: { readonly value: Value }) {
   const [options, setOptions] = useState(plainPublish);
   const { name } = value;

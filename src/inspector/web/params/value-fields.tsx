@@ -103,7 +103,6 @@ const blankLevels = {
   member: { member: { fingerprint: '', label: '' } },
 } as const;
 
-// w[impl view.levels]
 export function LevelField({ level, change }: LevelProps) {
   const source = level.group !== undefined ? 'group' : level.member !== undefined ? 'member' : 'grove';
   return (

@@ -18,7 +18,6 @@ const firstToFill = ['input', 'textarea', 'select']
   .join(', ');
 const firstToPress = '.form-actions button:not(:disabled)';
 
-// w[impl view.access]
 export function Dialog({ title, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const isGone = useRef(false);

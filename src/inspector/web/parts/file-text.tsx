@@ -30,7 +30,6 @@ export function FileText({ label, hint, text, bytesMax = mebibyte, change }: Fil
     if (input.current !== null) input.current.value = '';
   }
   useFileDrop((file) => void take(file));
-  // w[impl view.refused-file]
   useLayoutEffect(() => {
     input.current?.setCustomValidity(problem === null ? '' : 'Choose another file, or edit the text.');
   }, [problem]);

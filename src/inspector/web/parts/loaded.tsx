@@ -12,7 +12,6 @@ interface LoadedProps<Value> {
   readonly children: (value: Value) => ComponentChildren;
 }
 
-// w[impl view.loaded]
 export function Loaded<Value>({ of, what, children }: LoadedProps<Value>) {
   const { value, refusal, staleSince } = 'staleSince' in of ? of : of.value;
   if (value === null) {

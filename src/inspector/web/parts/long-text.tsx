@@ -11,7 +11,6 @@ interface LongTextProps {
 const charactersMax = 240;
 const linesMax = 5;
 
-// w[impl view.long-values]
 export function LongText({ text, what }: LongTextProps) {
   const [isWhole, showWhole] = useState(false);
   if (text === null) return <em class="faint">unset</em>;

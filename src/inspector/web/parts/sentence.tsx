@@ -2,7 +2,6 @@
 import { useContext } from 'preact/hooks';
 import { InDialog, withControls } from './control-words.ts';
 
-// w[impl view.names]
 /** Ends a message with a full stop. Its first word may be a name, such as `db-password`, and so keeps its case. */
 export function sentence(text: string): string {
   return /[.!?…]$/.test(text) ? text : `${text}.`;

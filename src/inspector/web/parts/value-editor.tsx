@@ -39,7 +39,6 @@ interface SecretEditorProps {
   readonly hint: string;
 }
 
-// w[impl view.set-secrets]
 /** An area, because a password field would join the lines of a private key. */
 export function SecretEditor({ label, value, change, hint }: SecretEditorProps) {
   const id = useId();
@@ -89,7 +88,6 @@ function rowsOf(value: string): number {
   return Math.min(rowsMax, Math.max(rowsMin, value.split('\n').length));
 }
 
-// w[impl view.typed] w[impl view.secrets]
 export function ValueEditor(props: ValueEditorProps) {
   const { label, name, value, change, present, whySecret, isRequired = true } = props;
   const id = useId();

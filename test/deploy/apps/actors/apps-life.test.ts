@@ -158,7 +158,6 @@ describe('apps of a node', () => {
     expect(paramValue(member, 'web', 'greeting')).toBeNull();
   });
 
-  // i[verify app.steps]
   it('have files rendered and processes signalled without a command of their own', async () => {
     const render = { template: '{{greeting}}', template_file: null, target: '/etc/web.conf', mode: null };
     const signal = { pid_file: '/run/web.pid', signal: 'SIGHUP' as const, process_name: null };
@@ -188,7 +187,7 @@ describe('a secret param', () => {
   });
   const secret = 'correct horse battery staple';
 
-  // i[verify app.secrets-at-rest] g[verify apps.secret-hidden]
+  // g[verify apps.secret-hidden]
   it('is sealed in the store, in no event, and given to the command', async () => {
     const seen: string[] = [];
     const { supervisor } = member.system;
@@ -218,7 +217,6 @@ describe('a secret param', () => {
     expect(states).not.toContain(`"${secret}"`);
   });
 
-  // i[verify app.key-lost]
   it('an unreadable secret leaves the other params usable, and operations that need it are retried', async () => {
     await create(member, secretive);
     await member.askApp('web', { what: 'set', name: 'key', value: secret });

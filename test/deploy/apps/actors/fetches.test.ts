@@ -439,7 +439,6 @@ it('a trial waits for a long fetch with restarts, without a pause or a setback',
   expect([running(), trialSteps()]).toEqual(['2 hello', ['started', 'passed', 'promoted']]);
 });
 
-// i[verify fleet.definitions]
 it('the fleet counts the release that runs, and names it and the waiting one by their messages', async () => {
   const release = (source: MadeSource, message: string) =>
     publish({ kind: 'settings', set: [assignment(source)], message });

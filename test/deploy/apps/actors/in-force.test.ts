@@ -646,7 +646,6 @@ describe('a stop during the flush after a command', () => {
   });
 });
 
-// i[verify app.since]
 it('`apps show` says since when the state and the health last', async () => {
   const now = () => formatTimestamp(member.clock.now());
   const shown = () => {

@@ -433,7 +433,6 @@ describe('prepare', () => {
   });
 });
 
-// i[verify app.runs-with] i[verify app.checks-shown]
 it('an undone app shows the value that it runs with, and each check with its own output', async () => {
   await apply({ check: commandOf('lint') });
   expect(shown().params[0]).not.toHaveProperty('runs_with');

@@ -97,7 +97,7 @@ it('later reports repeat no list, and a failure sends only the states', async ()
   expect(sent()).not.toContain('uses');
 });
 
-// g[verify report.room] i[verify settings.unfollowed]
+// g[verify report.room]
 it('what a report has lost on its way is unknown: no app is missing, and no name is unfollowed', async () => {
   const unknown = () => unfollowed(sourcesOf(leader), ['motd']);
   expect(unknown()).toMatchObject([{ name: 'motd' }]);

@@ -255,7 +255,6 @@ describe('migrate', () => {
   });
 });
 
-// i[verify app.undo-goes-on]
 describe('an on_change that refuses the newer database', () => {
   const asOnChange = ({ migrate, ...definition }: AppDefinition) => ({
     ...definition,
@@ -300,7 +299,6 @@ describe('an on_change that refuses the newer database', () => {
   });
 });
 
-// i[verify app.undo-goes-on]
 describe('an on_change that fails for an outside cause, also in the undo', () => {
   const told = () => site.hooks.restarted.length + site.hooks.signalled.length;
 

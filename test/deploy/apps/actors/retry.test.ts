@@ -190,7 +190,6 @@ describe('a retry that the leader asks for', () => {
   });
 });
 
-// i[verify settings.set-again]
 describe('a value that is set again', () => {
   const asked = () => retriedMembers(leader, { param: 'release' });
 

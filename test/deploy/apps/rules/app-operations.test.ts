@@ -33,7 +33,6 @@ const news: HookNews = {
 };
 
 describe('the steps of an operation', () => {
-  // i[verify app.steps]
   it('are files, command, signal for a change, and files, command for an installation', () => {
     expect(operationSteps(definition, 'on_change')).toEqual([
       { kind: 'render', render: file('/a') },
@@ -51,7 +50,6 @@ describe('the steps of an operation', () => {
     expect(operationSteps(bare, 'on_change')).toEqual([{ kind: 'restart', restart }]);
   });
 
-  // i[verify app.steps]
   it('omit the signal only when every file was unchanged and the previous operation succeeded', () => {
     const steps = [
       { kind: 'signal', signal },
@@ -75,7 +73,6 @@ describe('the steps of an operation', () => {
     expect(isStepDue({ kind: 'render', render: file('/a') }, unchanged)).toBe(true);
   });
 
-  // i[verify app.steps]
   it('leave the command out of a run about files, of which none had to be written', () => {
     const step = { kind: 'command', command: command('x') } as const;
     const unchanged = { anyRendered: true, anyChanged: false, isAfterFailure: false };
@@ -89,7 +86,6 @@ describe('the steps of an operation', () => {
     expect(isStepDue({ kind: 'signal', signal }, { reason: 'run', ...unchanged })).toBe(true);
   });
 
-  // i[verify app.steps]
   it('send the signal whenever the command runs, also when no file has changed', () => {
     const unchanged = { anyRendered: true, anyChanged: false, isAfterFailure: false, hasCommand: true };
     const isDue = (reason: 'changed' | 'drift') =>
@@ -99,7 +95,6 @@ describe('the steps of an operation', () => {
 });
 
 describe('what a command receives', () => {
-  // i[verify app.environment]
   it('have one variable for each value and one for each fact about the change', () => {
     expect(hookEnvironment(news)).toEqual({
       APP: 'web',
@@ -113,7 +108,6 @@ describe('what a command receives', () => {
     });
   });
 
-  // i[verify app.environment]
   it('has each earlier value, OLD_VALUE only for a single change, and no number without the grove', () => {
     const changes = [
       { name: 'one-name', old_value: 'a', new_value: 'b' },
@@ -133,7 +127,6 @@ describe('what a command receives', () => {
     expect(removed).not.toHaveProperty('NEW_VALUE');
   });
 
-  // i[verify app.environment]
   it('has a variable for a value of any size', () => {
     const values = { large: 'x'.repeat(65_536), wide: 'ā'.repeat(2_049) };
     const changes = [{ name: 'large', old_value: values.wide, new_value: values.large }];
@@ -152,7 +145,6 @@ describe('what a command receives', () => {
     expect(Object.keys(hookEnvironment({ ...news, values, changes })).join()).not.toContain('OLD_');
   });
 
-  // i[verify app.stdin]
   it('is one line of JSON', () => {
     const line = hookInput(news);
     expect(line.indexOf('\n')).toBe(line.length - 1);

@@ -382,7 +382,6 @@ it('a member whose key is on its way is not up to date, and its app waits withou
   expect([status()?.state, reported()]).toEqual(['up-to-date', ['started', 'passed', 'promoted']]);
 });
 
-// i[verify fleet.output]
 it('an aborted trial keeps the output that made it fail, for every role but read', async () => {
   const before = one.hooks.manner;
   one.hooks.manner = (run) => ({ ...before(run), output: 'no such release' });

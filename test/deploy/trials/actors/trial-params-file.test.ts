@@ -28,7 +28,6 @@ import {
 
 beforeEach(formGrove);
 
-// i[verify settings.heading]
 describe('a file that is applied during a trial', () => {
   const key = (value: string) => ({ name: 'key', value, secret: true });
   const motto = { name: 'motto', value: 'new' };

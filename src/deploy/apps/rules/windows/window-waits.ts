@@ -82,7 +82,6 @@ export function windowWaits(members: readonly WaitingMember[]): readonly WindowW
 
 const commandsMax = 10;
 
-// i[impl window.hurry]
 /** The narrowest commands that skip these waits. Other hours would also let every other app with that window change. */
 export function hurryCommands(waiting: readonly WaitingApp[]): string {
   const commands = waiting.map(({ app, ...member }) => ctlStep('retry', app, '--on', member).text).sort();

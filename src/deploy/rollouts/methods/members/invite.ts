@@ -44,7 +44,6 @@ export interface Invited extends Renamed {
 }
 
 export const inviteMethods = {
-  // i[impl settings.invite]
   /** Adds a member, or gives a member's invite again. */
   '/grove/invite': method({
     role: 'admin',

@@ -26,7 +26,6 @@ import type { PlannedEdit } from './planned-edit.ts';
 const versionsPerPage = 50;
 const advice = 'Only an admin gives a secret a new reader, with `group add`';
 
-// i[impl settings.groups-need-admin]
 export async function refuseGroupEdits(
   { node, role = 'admin' }: DeployCaller,
   current: Payload,

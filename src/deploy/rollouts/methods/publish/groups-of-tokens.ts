@@ -1,7 +1,6 @@
 /** The groups that tokens fill. */
 import type { DeployCaller } from '../../../method.ts';
 
-// i[impl settings.prune]
 /**
  * A token's first machine makes its group, so a file can lack the group without meaning to remove it. Withdrawn tokens count too,
  * because a revocation withdraws the member's token.

@@ -12,7 +12,6 @@ import type { GroupRequest, moveParams } from './params.ts';
 import { publishSettings, withNotes } from './publish.ts';
 import type { Published } from './results.ts';
 
-// i[impl settings.group-add]
 /** Makes the group if it is missing. */
 export async function addToGroup(
   call: DeployCaller,
@@ -34,7 +33,6 @@ export async function addToGroup(
   return withNotes(published, misspeltGroupNotes(current.value, name));
 }
 
-// i[impl ctl.nearest-name]
 /** A misspelt name makes a new group, whose members lack the values of the group that was meant. */
 export function misspeltGroupNotes({ groups = [] }: Payload, group: string): readonly string[] {
   const known = groups.map(({ name }) => name);
@@ -42,7 +40,6 @@ export function misspeltGroupNotes({ groups = [] }: Payload, group: string): rea
   return hint === null ? [] : [`The group ${group} is new: ${hint}`];
 }
 
-// i[impl settings.group-remove]
 /** Without `members` it removes the group itself. */
 export async function removeFromGroup(
   call: DeployCaller,
@@ -67,7 +64,6 @@ export async function removeFromGroup(
   return publishSettings(call, current.value, { edit: { dropGroups: [name] }, secretValues: [] }, options);
 }
 
-// i[impl settings.group-move]
 /** One version, so that no member runs with the grove's values in between. Both groups must exist: a slip of the finger makes none. */
 export async function moveBetweenGroups(
   call: DeployCaller,

@@ -11,7 +11,6 @@ import type { renameGroupParams } from './params.ts';
 import { publishSettings } from './publish.ts';
 import type { Published } from './results.ts';
 
-// i[impl settings.group-rename]
 export async function renameGroup(
   call: DeployCaller,
   request: ParsedBy<typeof renameGroupParams>,

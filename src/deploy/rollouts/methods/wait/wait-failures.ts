@@ -87,7 +87,6 @@ export function unfinishedTrial(id: number, why: string, trial: TrialAnswer | un
   return { code: 'trial_unfinished', message, details: { trial: id, ...fetching.details } };
 }
 
-// i[impl ctl.unconfirmed-once] i[impl ctl.green-is-published]
 /** Replaces the success of a file's other values, or their wait for `windows`, if the leader has left a value out. */
 export function leftOutFailure(
   { left_out = [] }: Pick<Published, 'left_out'>,
@@ -107,7 +106,6 @@ export function leftOutFailure(
   return { code: 'left_out', message, details: { left_out: places } };
 }
 
-// i[impl window.wait]
 function windowFailure(
   lead: string,
   windows: readonly WindowWait[],

@@ -61,18 +61,15 @@ export interface News {
   readonly aborted: readonly AbortedTrial[];
 }
 
-// i[impl notify.remembers]
 export function notesFromStore({ told, alsoTold, ...notes }: NotifierNotes): NotifierNotes {
   return { ...notes, told: { ...alsoTold, ...told } };
 }
 
-// i[impl notify.steps-down]
 /** A node that stops leading no longer sees the members, the trials and the problems of the whole grove. That is no all-clear. */
 export function notesAfterLook(notes: NotifierNotes, { leads, findings, goodbyes }: Survey): NotifierNotes {
   const told = Object.entries(notes.told).flatMap(([key, { apps, ...subject }]): [string, Subject][] => {
     const isOfGrove = subject.kind !== 'problem' || (findings.get(key) ?? subject).isOfGrove === true;
     if (isOfGrove && !leads) return [];
-    // i[impl notify.remembers]
     // Release 0.12.0 had one finding for several apps.
     if (apps !== undefined)
       return apps.map((what) => [findingKey(placeInKey(key), 'app', what), { ...subject, what }]);
@@ -86,7 +83,6 @@ export function notesAfterLook(notes: NotifierNotes, { leads, findings, goodbyes
   };
 }
 
-// i[impl notify.grace]
 /** `elapsedMs` is the time since the previous look. A finding's timer pauses while the node is unsure of that finding. */
 export function differencesAfterLook(
   before: Differences,
@@ -119,7 +115,6 @@ export function dueNews(
   const open = [...differences].filter(
     ([key]) => findings.has(key) !== key in told && !isUnsure(key) && !ended.has(key),
   );
-  // i[impl notify.together]
   // The same news of several places goes out together: the first waits for the others, for at most one more grace time.
   const alike = groupedBy(open, ([key]) => `${key in told} ${key.slice(placeInKey(key).length).trim()}`);
   const due = new Set(

@@ -94,7 +94,6 @@ const problemOfCause: { readonly [Cause in VerdictCause]?: ProblemCode } = {
   'no-signers': 'app-no-signers',
 };
 
-// i[impl notify.findings]
 /** `earlier`: what was told, and the goodbyes of the last look, which the node's reports forget at a restart. */
 export function findTroubles(
   view: NodeView,
@@ -106,7 +105,6 @@ export function findTroubles(
   const sheet: Sheet = { findings: new Map(), unsure: new Set() };
   const { findings, unsure } = sheet;
   addOwn(sheet, view, others, earlier.told);
-  // i[impl notify.silent-leader]
   // A node without a link cannot distinguish the failure of another node from that of its own line.
   if (leader !== null && (!hasLink || leader.isSilent === null)) unsure.add(leaderKey);
   else if (leader?.isSilent)
@@ -125,7 +123,6 @@ export function findTroubles(
     const [key, { state, cause }] = [memberKey(member), member.verdict];
     // While a leader that has just started waits for its hubs, the sites behind them do not count as cut off.
     const isAwaited = cause === 'awaited' || (isStarting && cause === 'cut-off' && state === 'silent');
-    // i[impl notify.alone]
     if (((!hasLink || isAwaited) && !goodbyes.has(key)) || isStranger(member)) blind(sheet, key).add(key);
     else if (isAway(member)) {
       findings.set(key, {
@@ -168,7 +165,6 @@ function blind({ unsure }: Sheet, place: string): Set<string> {
   return unsure.add(findingKey(place, 'app')).add(findingKey(place, 'problem'));
 }
 
-// i[impl notify.quiet]
 /** A leader's `status` also lists problems of other members. Skip them here: `addPresent` adds them for each member. */
 function addOwn(sheet: Sheet, view: NodeView, others: readonly JudgedMember[], told: Told): void {
   const { leads, ownFingerprint, members } = view;
@@ -227,7 +223,6 @@ function addPresent(
   });
 }
 
-// i[impl notify.all-clear]
 /**
  * Adds a finding for each app that fails, and for each problem that belongs to no app. Returns whether it added a problem.
  * `problems` is by code. `subjectOf` gets the title of an app's problem, and the member's state if that is not `failing`.
@@ -260,7 +255,6 @@ function addMachine(
     const cause = subject.name === entry.title ? undefined : entry.title;
     findings.set(key, { ...subject, what: app, detail: appWords(trouble, cause) });
   }
-  // i[impl notify.forgotten-hold]
   const listed = report && held.length > 0 ? (listedAppsOf(report)?.apps ?? []) : [];
   for (const { app } of listed.filter(({ isHoldForgotten }) => isHoldForgotten)) {
     const subject = subjectOf('An app is held for 24 hours or more', 'on hold for 24 hours or more');

@@ -13,7 +13,6 @@ const lineCharactersMax = 500;
 const commands = { problem: 'status', trial: 'trial', member: 'rollout' };
 type Line = readonly [kind: Subject['kind'], text: string];
 
-// i[impl notify.message]
 /** `sender`: the name of the sending node. */
 export function newsMessage(sender: string, { greets, alarms, allClears, aborted }: News): string {
   const lines: readonly Line[] = [
@@ -61,7 +60,6 @@ function abortText({ id, hasFailed, failures }: AbortedTrial): string {
 /** `who`: "member clinic-7", "trial 12" or "3 members". */
 type Words<One> = (one: One, who: string, verb: 'is' | 'are') => string;
 
-// i[impl notify.together]
 /** Members of which the same is said share a line. */
 function linesOf<One extends Subject>(all: readonly One[], words: Words<One>): readonly Line[] {
   const groups = groupedBy(all, (one) => words(one, one.kind === 'member' ? '' : one.name, 'is'));
@@ -88,7 +86,6 @@ const allClearText: Words<AllClear> = ({ kind, name, state, what, isRemoved }, w
   return `Resolved: ${who} ${verb} no longer ${kind === 'trial' ? 'paused' : (state ?? 'away')}`;
 };
 
-// i[impl notify.harmless]
 /**
  * Chats make mentions of `@name` and `<!channel>`, and links of `<URL|text>` and `[text](URL)`. Some also decode `&#64;`. Their
  * escapes differ, so each of these characters becomes its full-width twin, which looks alike and means nothing to any of them.
