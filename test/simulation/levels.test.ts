@@ -215,7 +215,8 @@ describe('a planted mistake is found', () => {
       const set = leader.setSecret.bind(leader);
       leader.setSecret = (change, values) => {
         if (change.kind !== 'settings') throw new Error('the plan sets its secrets as settings');
-        set({ ...change, secrets: (change.secrets ?? []).map(({ name, kind }) => ({ name, kind })) }, values);
+        const secrets = (change.secrets ?? []).map(({ name, kind }) => ({ name, kind, for: null }));
+        set({ ...change, secrets }, values);
       };
     };
     const plan = [
