@@ -79,6 +79,8 @@ it('a leader of 0.4.0 keeps its history, keys, secrets and apps, and runs no com
     operations: [{ state: 'succeeded' }, { state: 'succeeded' }],
   });
   await leader.ask('set', 'release', '2.0', '--accept', 'holding');
+  // The directory is a copy, and its members are away.
+  await leader.ask('apps', 'run', 'shop');
   await answerOf(leader, 'apps show shop').toMatchObject({
     state: 'idle',
     params: [{ value: '2.0' }],
