@@ -103,8 +103,9 @@ describe('versions that the operator leaves out in a recovery', () => {
     const setAside: number[] = [];
     const counting: Check = {
       name: 'counting',
-      heard: (_world, _node, event) => {
-        if (event.type === 'grove.leader-replaced' && event.seq === 4) setAside.push(event.set_aside);
+      heard: ({ nodes }, _node, event) => {
+        if (event.type === 'grove.leader-replaced' && event.leader_fp === nodes[2]?.fingerprint)
+          setAside.push(event.set_aside);
       },
     };
     play({ seed: 3, nodes: 5, plan: recoveryOfRemoved(), checks: [counting] }).world.close();
