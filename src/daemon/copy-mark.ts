@@ -47,6 +47,8 @@ export function watchForCopies(
 ): void {
   const renew = (isStart: boolean) => {
     try {
+      // A store in memory would lose its note, and the database on the disk would then look like a copy.
+      if (store.care.condition().unwritable !== null) return;
       if (isStart || store.membership() !== null) noteCopy(dataDir, store, apps);
     } catch (error) {
       // A node also starts and stops on a full or read-only disk.
