@@ -23,7 +23,7 @@ describe('the rules of the project', () => {
   it('each have an implementation and a test, and no reference names an unknown rule', () => {
     const { rules, problems } = checkSpec(fileURLToPath(new URL('..', import.meta.url)));
     expect(problems.map(({ file, line, id, message }) => `${file}:${line} ${id} ${message}`)).toEqual([]);
-    expect(new Set(rules.map((rule) => rule.id[0]))).toEqual(new Set(['t', 'g', 'i', 'w']));
+    expect(new Set(rules.map((rule) => rule.id[0]))).toEqual(new Set(['t', 'g', 'i']));
   });
 });
 
