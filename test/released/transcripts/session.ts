@@ -236,7 +236,7 @@ const lines = `
   office: set db-password first --kind text
   office: grove apply ~/renewed.env
   office: get db-password
-  office: grove apply ~/replica.env
+  office: grove apply ~/replica.env [--accept new-reader]
   office: get db-password-replica
   office: grove revert 4 --secrets --dry-run
   office: grove invite {spare} spare
