@@ -1,12 +1,13 @@
 /** Runs each command on a copy of a grove. Times are processor times in milliseconds. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { released } from '../../lib/builds.mjs';
 import { figure } from '../../lib/report.mjs';
 import { sleep } from '../../lib/time.mjs';
 import { startLinked } from '../daily/fleet.mjs';
 import { Machine } from '../daily/machine.mjs';
 import { until } from '../leaders.mjs';
-import { meetConflict, openView, views } from './page.mjs';
+import { meetConflict, openView, readTimeline, views } from './page.mjs';
 
 const idleMs = 10_000;
 const pollMs = 8_000;
@@ -41,7 +42,7 @@ async function firstLooks({ leader, member, timed }) {
   await timed('`members --machines`', () => leader.ctl('members', '--machines'));
 }
 
-async function changes({ leader, member, paramsFile, timed }) {
+async function changes({ leader, member, paramsFile, build, timed }) {
   const before = await seqOf(leader);
   const set = (...words) => leader.ctl('set', ...words);
   await timed('`set`', (round) => set('note', `set ${round}`));
@@ -49,6 +50,16 @@ async function changes({ leader, member, paramsFile, timed }) {
     set('ntp-server', `ntp-${round}.example.org`),
   );
   await timed('`set --on`', (round) => set('site-name', `set-${round}.example.org`, '--on', 'site-1'));
+  await timed('`set --on --wait`', (round) =>
+    set('site-name', `waited-${round}.example.org`, '--on', 'site-1', '--wait'),
+  );
+  if (build !== released)
+    await timed('the same by `grove-node/client`', (round) =>
+      leader.publishAsClient(`client-${round}.example.org`),
+    );
+  await timed('the first `history PARAM`', () => leader.ctl('history', 'ntp-server'), once);
+  await timed('`history PARAM`', () => leader.ctl('history', 'ntp-server'));
+  await timed("the page: a param's history", () => readTimeline(leader, 'ntp-server'));
   await timed('the page: a conflict', () => meetConflict(leader, before));
   const last = await seqOf(leader);
   await timed('`undo`', (round) => leader.ctl('undo', `${last + round}`));
