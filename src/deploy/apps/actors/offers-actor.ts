@@ -4,8 +4,7 @@
  * The verified definitions are judged together at the end of the round, because a file may move between them.
  */
 
-import { callbackActor } from '../../../../actors/inbox.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { reportsName, sendFrom } from '../../../../machines/index.ts';
 import { formatTimestamp } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';

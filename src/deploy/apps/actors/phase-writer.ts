@@ -5,8 +5,7 @@
 
 import { type AnyActorRef, type EventObject, enqueueActions } from 'xstate';
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
-import { handledEvent } from '../../../../actors/inbox.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import { handledEvent, whenStoreFails } from '../../../../actors/index.ts';
 import { sendFrom } from '../../../../machines/index.ts';
 import { assert, type Result } from '../../../protocol/index.ts';
 import type { AppChange, AppRow, AppStore } from '../../ports.ts';

@@ -1,7 +1,6 @@
 /** Repairs what damage of the store has done to apps. It also runs while the apps wait: see `undoUnconfirmed` and `repairFollowedValues`. */
-import { callbackActor } from '../../../../actors/inbox.ts';
+import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { logFailure } from '../../../../actors/log-failure.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { actorFailure } from '../../../../machines/index.ts';
 import { repairFollowedValues } from './followed-values.ts';
 import { type UndoNeeds, undoUnconfirmed } from './undo-unconfirmed.ts';

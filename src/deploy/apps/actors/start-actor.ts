@@ -1,7 +1,6 @@
 /** Recovers one app at the node's start: classifies an interrupted run, and finds the remaining work. */
 
-import { callbackActor } from '../../../../actors/inbox.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow, AppStore, OperationRow } from '../../ports.ts';

@@ -13,8 +13,7 @@
  */
 
 import { type AnyActorRef, createActor } from 'xstate';
-import { callbackActor } from '../../../../actors/inbox.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { stopWithOrphans } from '../../../../machines/index.ts';
 import { rejoinRouteNote } from '../../../ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';

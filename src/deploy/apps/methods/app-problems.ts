@@ -1,6 +1,5 @@
 /** The problems of this node's apps, for `status`. */
-import { ownPayload } from '../../../operator/own-values.ts';
-import type { Problem } from '../../../operator/served-node.ts';
+import { ownPayload, type Problem } from '../../../operator/index.ts';
 import { isSealed, problemOf, valuesOf } from '../../../protocol/index.ts';
 import type { DeployView } from '../../method.ts';
 import type { AppRow } from '../../ports.ts';

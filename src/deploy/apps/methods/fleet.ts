@@ -3,10 +3,8 @@
 import * as z from 'zod';
 
 import { namingTheLeader } from '../../../operator/change.ts';
-import { findMember } from '../../../operator/find-member.ts';
-import { result } from '../../../operator/method.ts';
+import { findMember, recordAudit, result } from '../../../operator/index.ts';
 import { countSchema, nameSchema, paramNameSchema } from '../../../operator/schemas.ts';
-import { recordAudit } from '../../../operator/who-asked.ts';
 import { type Diagnosis, membersMax, nodeItself, refusalOf } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
 import { type DeployCall, method } from '../../method.ts';

@@ -3,8 +3,7 @@
  * leaves the other members up to date, and with the retired key, so their status cannot show this.
  */
 
-import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
-import type { Environment, Problem } from '../../../operator/index.ts';
+import { currentPayload, type Environment, knownReports, type Problem } from '../../../operator/index.ts';
 import {
   appOfParam,
   appValues,

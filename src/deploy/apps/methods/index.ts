@@ -1,11 +1,8 @@
 /** The methods `/apps/…`, `/grove/map`, `/grove/unmap` and `/grove/mappings`. */
 
 import * as z from 'zod';
+import { acceptOptions, type Empty, ownParams, result } from '../../../operator/index.ts';
 import { operationsShownMax } from '../../../operator/limits.ts';
-import { result } from '../../../operator/method.ts';
-import { ownParams } from '../../../operator/own-values.ts';
-import { acceptOptions } from '../../../operator/params.ts';
-import type { Empty } from '../../../operator/results.ts';
 import { paramNameSchema } from '../../../operator/schemas.ts';
 import type { Refused } from '../../../protocol/index.ts';
 import {

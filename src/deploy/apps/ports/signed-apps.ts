@@ -1,7 +1,6 @@
 /** The ports for apps that the grove assigns: the verifier of signed definitions, and their part of the store. */
 
-import type { ReportedSigners } from '../../../protocol/signers/reported-signers.ts';
-import type { Result } from '../../../protocol/types.ts';
+import type { ReportedSigners, Result } from '../../../protocol/index.ts';
 import type { AppDefinition } from '../rules/app-types.ts';
 
 export interface OfferRefusal {

@@ -8,9 +8,8 @@
 
 import type { RejoinRoute } from '../../../ports/store-care.ts';
 import { confirmedVersion, isLater } from '../../../protocol/index.ts';
-import type { RecoveryState } from '../../../store/healing/recovery-state.ts';
 import { holdApps } from '../../../store/healing/restore-state.ts';
-import type { NodeStore } from '../../../store/node-store.ts';
+import type { NodeStore, RecoveryState } from '../../../store/index.ts';
 import type { DeployTables } from '../../ports.ts';
 import { lostAppsNote, type RecordedApp, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import { restoredAtNote, restoredMark, restoreNote } from '../ports/restore-notes.ts';

@@ -1,7 +1,6 @@
 /** Room for blocks: whether a source fits on the disk, and which blocks go to make room. */
 import type { EventObject } from 'xstate';
-import { callbackActor } from '../../../../actors/inbox.ts';
-import { noticesOf } from '../../../../actors/notice-board.ts';
+import { callbackActor, noticesOf } from '../../../../actors/index.ts';
 import type { LifeNotice } from '../../../../machines/notices.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { FetchInput } from '../machine/fetch-machine.ts';

@@ -1,8 +1,7 @@
 /** Decides which sources a node fetches, and has the blocks removed that it no longer needs. In a grove without files it never takes a step. */
 import type { EventObject } from 'xstate';
-import { callbackActor } from '../../../../actors/inbox.ts';
+import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { type Notices, noticesOf } from '../../../../actors/notice-board.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
 import { isHub } from '../../../protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { SourcesLacking } from '../machine/file-events.ts';

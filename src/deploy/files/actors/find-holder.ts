@@ -6,8 +6,7 @@
  * for. A fetch that finds itself among them has met a circle, and asks the next peer.
  */
 import type { EventObject } from 'xstate';
-import { callbackActor } from '../../../../actors/inbox.ts';
-import { noticesOf } from '../../../../actors/notice-board.ts';
+import { callbackActor, noticesOf } from '../../../../actors/index.ts';
 import type { FetchStranded } from '../../../../machines/dial/dial-events.ts';
 import { dialLoopName, sendFrom } from '../../../../machines/index.ts';
 import { nextHopOf } from '../../../protocol/index.ts';

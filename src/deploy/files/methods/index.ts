@@ -2,14 +2,10 @@
 
 import * as z from 'zod';
 import { namingTheLeader } from '../../../operator/change.ts';
-import { wantedVersion } from '../../../operator/grove-view.ts';
-import { uploadPiecesMax } from '../../../operator/limits.ts';
-import { result } from '../../../operator/method.ts';
+import { type Empty, result, uploadPiecesMax, wantedVersion } from '../../../operator/index.ts';
 import { sha256Schema } from '../../../operator/params.ts';
-import type { Empty } from '../../../operator/results.ts';
 import { passTurn } from '../../../operator/turns.ts';
-import type { Refused } from '../../../protocol/index.ts';
-import { refusalOf } from '../../../protocol/index.ts';
+import { type Refused, refusalOf } from '../../../protocol/index.ts';
 import { type DeployCaller, method } from '../../method.ts';
 import { basesMax, manifestBytesMax, namedSources, readManifest, topDirectories } from '../../rules.ts';
 import type { UploadPage } from '../ports/source-uploads.ts';

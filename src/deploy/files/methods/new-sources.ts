@@ -6,8 +6,7 @@
 
 import { wantedVersion } from '../../../operator/grove-view.ts';
 import { passTime } from '../../../operator/turns.ts';
-import { definitionIn, plainValue, type Refused, refuse } from '../../../protocol/index.ts';
-import type { Change } from '../../../protocol/types.ts';
+import { type Change, definitionIn, plainValue, type Refused, refuse } from '../../../protocol/index.ts';
 import { releaseTitle } from '../../../text/index.ts';
 import { assignedDefinition } from '../../apps/index.ts';
 import type { DeployNode } from '../../method.ts';

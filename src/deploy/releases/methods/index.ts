@@ -1,9 +1,7 @@
 /** The methods of releases: the history, and the ways back. */
 
 import * as z from 'zod';
-import { wantedVersion } from '../../../operator/grove-view.ts';
-import { historyEntriesMax } from '../../../operator/limits.ts';
-import { result } from '../../../operator/method.ts';
+import { historyEntriesMax, result, wantedVersion } from '../../../operator/index.ts';
 import { countSchema, paramNameSchema, seqSchema } from '../../../operator/schemas.ts';
 import type { Release } from '../../apps/methods/fleet-results.ts';
 import { method } from '../../method.ts';

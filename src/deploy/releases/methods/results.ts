@@ -1,6 +1,5 @@
 /** The answers about the history and the ways back. */
-import type { AskedBy, HistoryEntry } from '../../../operator/results.ts';
-import type { ValueSource } from '../../../operator/settings/types.ts';
+import type { AskedBy, HistoryEntry, ValueSource } from '../../../operator/index.ts';
 import type { HistoryChange } from '../../../protocol/types.ts';
 import type { JudgedRelease, Release } from '../../apps/methods/fleet-results.ts';
 import type { Published } from '../../rollouts/methods/publish/results.ts';

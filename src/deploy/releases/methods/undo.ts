@@ -7,11 +7,8 @@
  */
 
 import { namingTheLeader } from '../../../operator/change.ts';
-import { wantedVersion } from '../../../operator/grove-view.ts';
+import { type HistoryEntry, historyOf, Names, wantedVersion } from '../../../operator/index.ts';
 import type { ParsedBy } from '../../../operator/method.ts';
-import { historyOf } from '../../../operator/read-history.ts';
-import type { HistoryEntry } from '../../../operator/results.ts';
-import { Names } from '../../../operator/settings/names.ts';
 import {
   byPlace,
   describePlace,

@@ -1,7 +1,6 @@
 /** Waits for the first reports of members that have just linked. */
 
-import { connectedPeers, knownReports } from '../../../operator/grove-view.ts';
-import { isTrueSoon } from '../../../operator/next-leaders.ts';
+import { connectedPeers, isTrueSoon, knownReports } from '../../../operator/index.ts';
 import type { DeployView } from '../../method.ts';
 import type { JudgedMember } from '../../rules.ts';
 import { verdictsOf } from '../actors/member-verdicts.ts';

@@ -1,9 +1,7 @@
 /** The methods of rollouts: how a version stands on the members, and the requests to try again. */
 
 import * as z from 'zod';
-import { pauseAfter } from '../../../operator/change.ts';
-import { result } from '../../../operator/method.ts';
-import { changeOptions } from '../../../operator/params.ts';
+import { changeOptions, pauseAfter, result } from '../../../operator/index.ts';
 import { nameSchema, paramNameSchema, timeZoneSchema } from '../../../operator/schemas.ts';
 import { method } from '../../method.ts';
 import { type ChangeProgress, failedParamsMax } from '../../rules.ts';

@@ -1,9 +1,7 @@
 /** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` and `apps resume` travel the same way. */
 
 import { type ChangeOptions, change, namingTheLeader, numbered } from '../../../operator/change.ts';
-import { wantedVersion } from '../../../operator/grove-view.ts';
-import { Names } from '../../../operator/settings/names.ts';
-import type { NamedMember } from '../../../operator/settings/types.ts';
+import { type NamedMember, Names, wantedVersion } from '../../../operator/index.ts';
 import {
   allValues,
   describeRetry,

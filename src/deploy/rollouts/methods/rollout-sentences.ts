@@ -1,7 +1,6 @@
 /** The sentences that `status` and the page begin with: of the whole grove on the leader, and of itself on a member. */
 import type { Membership } from '../../../../machines/events.ts';
-import { futurePayload } from '../../../operator/future-payload.ts';
-import { connectedPeers, knownLinks, knownReports, stateOf } from '../../../operator/grove-view.ts';
+import { connectedPeers, futurePayload, knownLinks, knownReports, stateOf } from '../../../operator/index.ts';
 import {
   ctlStep,
   isLater,

@@ -5,9 +5,8 @@
 
 import { previousSeqs, whenStoreFails } from '../../../../actors/index.ts';
 import { lastRemovedNote } from '../../../../actors/payloads/commit.ts';
-import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
 import { labelAt, receivedMsOf } from '../../../operator/history-cache.ts';
-import { nodeFailed } from '../../../operator/node-failed.ts';
+import { currentPayload, knownReports, nodeFailed } from '../../../operator/index.ts';
 import {
   type AppTrouble,
   ctlStep,

@@ -1,9 +1,8 @@
 /** How the change of one version stands on the members, for a command that waits. */
 
-import { currentPayload, wantedVersion } from '../../../operator/grove-view.ts';
+import { currentPayload, Names, wantedVersion } from '../../../operator/index.ts';
 import type { ParsedBy } from '../../../operator/method.ts';
 import { entriesDown } from '../../../operator/read-history.ts';
-import { Names } from '../../../operator/settings/names.ts';
 import type { GroveStore } from '../../../ports/index.ts';
 import {
   memoized,

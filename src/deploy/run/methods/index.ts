@@ -1,10 +1,7 @@
 /** `/grove/run`: the leader's part in `seedling-ctl run`. It finds routes and carries turns, and can order nothing itself. */
 import * as z from 'zod';
 import { namingTheLeader } from '../../../operator/change.ts';
-import { findMember } from '../../../operator/find-member.ts';
-import { result } from '../../../operator/method.ts';
-import { countSchema, nameSchema } from '../../../operator/schemas.ts';
-import { recordAudit } from '../../../operator/who-asked.ts';
+import { countSchema, findMember, nameSchema, recordAudit, result } from '../../../operator/index.ts';
 import {
   detailsOf,
   fingerprintOfKey,

@@ -1,10 +1,7 @@
 /** Answers `grove trial`: the running trial from the leader's machine, and an ended one from the stored history. */
 
-import { currentPayload } from '../../../operator/grove-view.ts';
-import { receivedMsOf } from '../../../operator/history-cache.ts';
-import type { HistoryEntry } from '../../../operator/index.ts';
+import { currentPayload, type HistoryEntry, type Problem, receivedMsOf } from '../../../operator/index.ts';
 import { readHistory } from '../../../operator/read-history.ts';
-import type { Problem } from '../../../operator/served-node.ts';
 import { turnsOn } from '../../../operator/turns.ts';
 import {
   ctlStep,

@@ -6,10 +6,7 @@
  * count too. Otherwise the key could unset a secret and add its member, and the next `undo` would give the secret to that member.
  */
 
-import { wantedVersion } from '../../../../operator/grove-view.ts';
-import { historyOf } from '../../../../operator/read-history.ts';
-import type { HistoryEntry } from '../../../../operator/results.ts';
-import { refuseBelow } from '../../../../operator/roles.ts';
+import { type HistoryEntry, historyOf, refuseBelow, wantedVersion } from '../../../../operator/index.ts';
 import type { Refused } from '../../../../protocol/index.ts';
 import {
   describeReaders,

@@ -1,8 +1,7 @@
 /** Changes who is in a group. */
 
-import { wantedVersion } from '../../../../operator/grove-view.ts';
+import { Names, wantedVersion } from '../../../../operator/index.ts';
 import type { ParsedBy } from '../../../../operator/method.ts';
-import { Names } from '../../../../operator/settings/names.ts';
 import { namedMember } from '../../../../operator/settings/views.ts';
 import { groupsOf, refuse, refuseField, withAllTried } from '../../../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';

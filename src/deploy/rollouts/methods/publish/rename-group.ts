@@ -1,8 +1,7 @@
 /** Gives a group another name. Its members and values go with it in one version, and its tokens follow. */
 
-import { wantedVersion } from '../../../../operator/grove-view.ts';
+import { Names, wantedVersion } from '../../../../operator/index.ts';
 import type { ParsedBy } from '../../../../operator/method.ts';
-import { Names } from '../../../../operator/settings/names.ts';
 import { describePlace, guarded, isSealed, placeOf, refuse } from '../../../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';
 import type { DeployCaller } from '../../../method.ts';
