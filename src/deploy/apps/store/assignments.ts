@@ -5,8 +5,7 @@ import { appOfParam, memoized } from '../../../protocol/index.ts';
 import type { Writer } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import { type Declared, reads, write } from '../../../store/write-needs.ts';
-import type { NewAppRow } from '../ports/app-store.ts';
-import type { AssignedText, Assignment, AssignmentStore, OfferAnswer } from '../ports/signed-apps.ts';
+import type { NewAppRow, AssignedText, Assignment, AssignmentStore, OfferAnswer } from '../../ports.ts';
 
 interface AssignmentSources {
   readonly assigned: () => readonly AssignedText[];

@@ -9,8 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { healingNote } from '../../../ports/index.ts';
 import type { Healing } from '../../../ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../../../protocol/index.ts';
-import type { DeployStore } from '../../ports/deploy-store.ts';
-import type { AppStore } from '../ports/app-store.ts';
+import type { DeployStore, AppStore } from '../../ports.ts';
 import { lostAppsNote, type RecordedApp } from '../ports/recorded-app.ts';
 import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
 

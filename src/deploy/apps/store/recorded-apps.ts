@@ -3,8 +3,7 @@
 import { hashOf } from '../../../files/index.ts';
 import { blockBytes } from '../../../store/healing/recovery-file.ts';
 import type { LocalState } from '../../../store/healing/recovery-state.ts';
-import type { AppRow, AppStore } from '../ports/app-store.ts';
-import type { RecordedApp, RecordedValue, UnconfirmedChange } from '../ports/recorded-app.ts';
+import type { AppRow, AppStore, RecordedApp, RecordedValue, UnconfirmedChange } from '../../ports.ts';
 import {
   type AppDefinition,
   hasGoodStateInPlace,

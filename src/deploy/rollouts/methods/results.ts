@@ -5,8 +5,7 @@ import type { AppTrouble, FetchProgress, NextSteps, TextForm } from '../../../pr
 import type { ReportedApps } from '../../../protocol/types.ts';
 import type { MemberMachine } from '../../apps/methods/fleet-results.ts';
 import type { TrialState } from '../../trials/words/trial-state.ts';
-import type { Outcome } from '../rules/app-troubles.ts';
-import type { MemberState } from '../rules/member-status.ts';
+import type { Outcome, MemberState } from '../../rules.ts';
 
 /** One app's failure on all members where it has the same cause. `next` is the advice for the first member. */
 export interface SharedFailure extends NextSteps {
