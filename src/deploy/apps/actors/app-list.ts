@@ -13,7 +13,7 @@ import {
   nameDigests,
   reasonBytesMax,
 } from '../../../protocol/index.ts';
-import type { AppRow, AppStore, Assignment, ListingRow } from '../../ports.ts';
+import type { AppRow, AppStore, Assignment } from '../../ports.ts';
 import {
   type AppStatus,
   appStatus,
@@ -62,13 +62,14 @@ export function listApps(
     const restartSeq =
       due.includes(app) && !live.windows?.get(app)?.holdsRestart ? live.seq : restarts.get(app);
     const hold = status.troubles.some(({ code }) => code === 'on-hold') ? apps.app(app)?.hold : null;
+    const earlierSeq = trouble?.code === 'on-probation' ? row?.takenSeq : row?.runsSeq;
     const isCurrent =
       state === 'running' && !isChanging && (assignment !== undefined || row?.follows.length !== 0);
     return {
       app,
       state,
       health: live.checks.healthOf(app),
-      seq: isCurrent ? live.seq : earlierSeq(row, trouble),
+      seq: isCurrent ? live.seq : (earlierSeq ?? null),
       ...entryParams(nameDigests(row?.follows.filter(isName))),
       ...failuresOf(live.checks.recordOf(app), live.nowMs),
       ...(restartSeq !== undefined && { restartSeq }),
@@ -116,10 +117,6 @@ function failuresOf(
   if (record === null || record.failedMs === null) return {};
   if (recentFailures(record) > 0) return { failsChecks: true };
   return nowMs - record.failedMs < rememberedMs ? { failedChecks: true } : {};
-}
-
-function earlierSeq(row: ListingRow | undefined, trouble: AppTrouble | undefined): number | null {
-  return (trouble?.code === 'on-probation' ? row?.takenSeq : row?.runsSeq) ?? null;
 }
 
 /** The digest of the signed definition that runs in place of the assigned one. */

@@ -6,11 +6,13 @@
 import { hideSecrets, type Refusal, type Result } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, Comparison } from '../../ports.ts';
+import type { AppDifferenceView, AppPreviewView } from '../rules/app-difference.ts';
 import {
   type AppDefinition,
   type AppRestart,
   type AppValues,
   effectiveValues,
+  firstRun,
   type HeldApp,
   hiddenDiff,
   isJudgedByPattern,
@@ -31,38 +33,11 @@ import { definitionsToRun } from './file-owners.ts';
 import { isLastGood, runningValues } from './last-good.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
-interface FileDifference {
-  readonly target: string;
-  /** `unknown`: the file could not be compared. */
-  readonly state: 'same' | 'differs' | 'unknown';
-  /** How the file differs, to follow its name in a sentence; null when it does not. */
-  readonly detail: string | null;
-  /** The removed and added lines of the file, with secrets hidden. */
-  readonly diff: string | null;
-}
-
-export interface AppDifference {
-  readonly app: string;
-  readonly files: readonly FileDifference[];
-  /** The unit that ought to run and does not. */
-  readonly unit: string | null;
-  /** Commands, signals and restarts that a repair of the app's files would cause. */
-  readonly runs: readonly string[];
-}
-
-export interface AppPreview extends Omit<AppDifference, 'unit'> {
-  readonly created: boolean;
-  /** Fields of the definition that change. */
-  readonly changed: readonly string[];
-  /** Params that lose their value. */
-  readonly dropped: readonly string[];
-  readonly mapped: readonly { readonly app_param: string; readonly grove_param: string }[];
-  readonly unmapped: readonly { readonly app_param: string; readonly grove_param: string }[];
-}
+type FileDifference = AppDifferenceView['files'][number];
 
 export interface AppSurvey {
-  difference(row: AppRow): Promise<AppDifference>;
-  preview(definition: AppDefinition): Promise<Result<AppPreview, Refusal>>;
+  difference(row: AppRow): Promise<AppDifferenceView>;
+  preview(definition: AppDefinition): Promise<Result<AppPreviewView, Refusal>>;
   /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
   withoutSecrets(row: AppRow, text: string): string;
   /** The running values of the params whose wanted value differs. Null for none, and for a secret. */
@@ -105,7 +80,7 @@ function runsWith(ports: DeployPorts, row: AppRow): AppValues {
 }
 
 // g[impl apps.diff]
-async function differenceOf(ports: DeployPorts, row: AppRow): Promise<AppDifference> {
+async function differenceOf(ports: DeployPorts, row: AppRow): Promise<AppDifferenceView> {
   const held = readApp({ ports }, row);
   const plan = planChange(held, [], null);
   const { files, unit } = await compare(ports, held);
@@ -124,7 +99,7 @@ function systemctlWords({ action, unit }: AppRestart): string {
 async function previewOf(
   ports: DeployPorts,
   definition: AppDefinition,
-): Promise<Result<AppPreview, Refusal>> {
+): Promise<Result<AppPreviewView, Refusal>> {
   const app = definition.name;
   const row = ports.store.apps.app(app);
   if (row === null) return previewNew(ports, definition);
@@ -164,7 +139,7 @@ async function previewOf(
 async function previewNew(
   ports: DeployPorts,
   definition: AppDefinition,
-): Promise<Result<AppPreview, Refusal>> {
+): Promise<Result<AppPreviewView, Refusal>> {
   const follows = Object.entries(definition.follow ?? {});
   const refusal = targetProblem({ ports }, definition) ?? mappingsProblem({ ports }, follows.length);
   if (refusal !== null) return { ok: false, reason: refusal };
@@ -172,14 +147,7 @@ async function previewNew(
     const value = ports.store.apps.groveParam(groveParam)?.value;
     return value === undefined ? [] : [{ name, value }];
   });
-  const none = {
-    generation: 1,
-    appliedGeneration: 1,
-    attempts: 0,
-    pendingRun: null,
-    values: {},
-    mappings: [],
-  };
+  const none = { ...firstRun, pendingRun: null, values: {}, mappings: [] };
   const held = withValues({ definition, installed: definition.install === null, ...none }, values, 1);
   const { files } = await compare(ports, held);
   const reason =
@@ -242,7 +210,7 @@ async function compare(
   ports: DeployPorts,
   held: HeldApp,
   earlierSecrets: readonly string[] = [],
-): Promise<Pick<AppDifference, 'files' | 'unit'>> {
+): Promise<Required<Pick<AppDifferenceView, 'files' | 'unit'>>> {
   const { definition } = held;
   const values = effectiveValues(definition, held.values);
   const { files, unit } = await new Promise<Comparison>((resolve) => {

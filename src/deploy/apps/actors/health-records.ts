@@ -3,8 +3,6 @@
 import type { AppHealth } from '../../../protocol/index.ts';
 import type { FailedCheck, HealthRecord } from '../rules/index.ts';
 
-type UnhealthyApp = FailedCheck & { readonly app: string };
-
 export type HealthReader = Pick<HealthRecords, 'recordOf' | 'all' | 'healthOf' | 'unhealthy'>;
 
 export class HealthRecords {
@@ -24,7 +22,7 @@ export class HealthRecords {
     return record?.isWatched === true ? record.verdict : 'unwatched';
   }
 
-  unhealthy(): readonly UnhealthyApp[] {
+  unhealthy(): readonly (FailedCheck & { readonly app: string })[] {
     return [...this.#records].flatMap(([app, { failure }]) =>
       failure !== null && this.healthOf(app) === 'unhealthy' ? [{ app, ...failure }] : [],
     );

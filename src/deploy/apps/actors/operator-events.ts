@@ -37,11 +37,8 @@ export function operationStarted(app: string, id: number, operation: NewOperatio
   };
 }
 
-interface OperationEnding {
+interface OperationEnding extends Partial<Pick<OperationRow, 'exitCode' | 'signal' | 'durationMs'>> {
   readonly outcome: 'succeeded' | 'failed' | 'interrupted';
-  readonly exitCode?: number | null;
-  readonly signal?: string | null;
-  readonly durationMs?: number | null;
   readonly detail: string | null;
 }
 

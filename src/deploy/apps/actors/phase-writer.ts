@@ -80,7 +80,10 @@ export function phaseActions(needsOf: NeedsOf) {
   function advance(self: AnyActorRef, write: AppWrite, raise: (event: AppEvent) => void): StepAnswer {
     const { apps, log } = needsOf(self.system);
     const events = checkedArrows(self, write, log);
-    const answer = tryToStore(apps, write);
+    const answer = whenStoreFails<StepAnswer>(
+      () => ({ ok: true, value: storeApp(apps, write) }),
+      (reason) => ({ ok: false, reason }),
+    );
     if (answer.ok) for (const event of events) raise(event);
     return answer;
   }
@@ -163,11 +166,4 @@ export function storeApp(apps: AppStore, { row, next, change, end, runFor }: App
   if (end !== undefined) apps.finishOperation({ ...end, ...phase });
   else if (next !== null) apps.changeSafety(app, next);
   return null;
-}
-
-function tryToStore(apps: AppStore, write: AppWrite): StepAnswer {
-  return whenStoreFails<StepAnswer>(
-    () => ({ ok: true, value: storeApp(apps, write) }),
-    (reason) => ({ ok: false, reason }),
-  );
 }

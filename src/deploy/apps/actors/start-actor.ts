@@ -13,13 +13,10 @@ import { rolledBack } from './operator-events.ts';
 import { proposeStep } from './phase-writer.ts';
 import { recoverUntried } from './trial/upgraded-in-trial.ts';
 
-export function recordStartActor({
-  ports,
-  reporter,
-  files,
-  pace,
-  log,
-}: Needs<'reporter' | 'files' | 'pace' | 'log', 'store' | 'secrets' | 'signer'>) {
+export function recordStartActor(
+  needs: Needs<'reporter' | 'files' | 'pace' | 'log', 'store' | 'secrets' | 'signer'>,
+) {
+  const { ports, reporter, files, pace, log } = needs;
   const { apps } = ports.store;
   return callbackActor<{ type: string }, StartInput>(({ input: { app, operation }, sendBack, self }) => {
     const fail = (detail: string) => {
@@ -50,7 +47,7 @@ export function recordStartActor({
         } satisfies StartRecorded);
       };
       take(before, stepAtStart(apps, before, cut), (row) =>
-        take(row, trial && recoverUntried({ ports }, row, trial), finish),
+        take(row, trial && recoverUntried(needs, row, trial), finish),
       );
     }, fail);
   });

@@ -37,6 +37,7 @@ import {
   afterRestore,
   afterRun,
   effectiveValues,
+  firstRun,
   isRollingBack,
   nextRollbackRun,
   type PhaseChange,
@@ -289,15 +290,11 @@ function factsOf(
     hasGoodValues: app.hasWorked,
     installed: app.installed,
     prepared: isPrepared ? prepareMark(definition) : (apps.app(app.name)?.prepared ?? null),
-    ...{
-      phase: settledPhase,
-      revision: 1,
-      generation: 1,
-      appliedGeneration: 1,
-      attempts: 0,
-      triedParams: [],
-    },
-    ...{ hold: null, pendingRun: null, lastError: null, failedStep: null, lastGood: null },
+    ...firstRun,
+    phase: settledPhase,
+    revision: 1,
+    triedParams: [],
+    ...{ hold: null, pendingRun: null, failedStep: null, lastGood: null },
   };
   return {
     ...facts,

@@ -25,7 +25,7 @@ export function pathsOfCommand(command: AppCommand, searched?: string): readonly
     : (searched || searchPathDefault)
         .split(':')
         .map((directory) => resolve(working_directory ?? '/', directory, program));
-  const found = places.findIndex(isProgram);
+  const found = places.findIndex((path) => isThere(path, constants.X_OK) && !statSync(path).isDirectory());
   const words = scriptWords(command);
   const [first] = words;
   const script = resolve(working_directory ?? '/', first ?? '');
@@ -33,16 +33,8 @@ export function pathsOfCommand(command: AppCommand, searched?: string): readonly
     ...(found === -1 ? places : places.slice(0, found + 1)),
     ...(working_directory === null ? [] : [working_directory]),
     ...(first !== undefined && (first.startsWith('/') || isThere(script)) ? [script] : []),
-    ...words.filter((word) => word.startsWith('/') && isFile(word)),
+    ...words.filter((word) => word.startsWith('/') && isThere(word) && statSync(word).isFile()),
   ];
-}
-
-function isFile(path: string): boolean {
-  return isThere(path) && statSync(path).isFile();
-}
-
-function isProgram(path: string): boolean {
-  return isThere(path, constants.X_OK) && !statSync(path).isDirectory();
 }
 
 function isThere(path: string, access: number = constants.F_OK): boolean {

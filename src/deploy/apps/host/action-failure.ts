@@ -1,14 +1,12 @@
 /** Builds the error results of built-in actions. */
+
 import { errorCode, fileReason } from '../../../files/index.ts';
 import { printable } from '../../../protocol/index.ts';
-import type { ActionFailure, ActionOutcome } from '../../ports.ts';
+import type { ActionFailure, ActionOutcome, Done } from '../../ports.ts';
 
 const shownCharactersMax = 512;
 
-export interface Failed {
-  readonly ok: false;
-  readonly failure: ActionFailure;
-}
+export type Failed = Extract<ActionOutcome<never>, { readonly ok: false }>;
 
 export const succeeded = { ok: true, result: null } as const;
 
@@ -39,10 +37,7 @@ const reasons: { readonly [code: string]: string | undefined } = {
 };
 
 /** Runs `act`, and gives its outcome to `done`, unless cancelled before. Returns the cancel function. */
-export function deliver<Result>(
-  act: () => Promise<ActionOutcome<Result>>,
-  done: (outcome: ActionOutcome<Result>) => void,
-): () => void {
+export function deliver<Result>(act: () => Promise<ActionOutcome<Result>>, done: Done<Result>): () => void {
   let isCancelled = false;
   void act().then((outcome) => {
     if (!isCancelled) done(outcome);

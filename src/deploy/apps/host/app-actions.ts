@@ -1,9 +1,11 @@
 /** The daemon's built-in actions behind the port. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
+import { orElse } from '../../../files/index.ts';
 import type {
-  ActionOutcome,
   AppActions,
+  Done,
   HookEnd,
   HookRunner,
   ReloadRequest,
@@ -76,13 +78,10 @@ export function createAppActions({
 }
 
 function placeOf(target: string): string {
-  try {
-    const directory = dirname(target);
-    return join(shareOf(directory)?.path ?? realpathSync.native(directory), basename(target));
-  } catch {
-    // The directory does not exist yet, so that no link can be followed.
-    return normalize(target);
-  }
+  const directory = dirname(target);
+  const real = orElse(() => shareOf(directory)?.path ?? realpathSync.native(directory), null);
+  // If the directory does not exist yet, no link can be followed.
+  return real === null ? normalize(target) : join(real, basename(target));
 }
 
 /** As long as systemd gives its generators. */
@@ -103,7 +102,7 @@ const systemctl = ['systemctl', '--no-ask-password'];
 export function restartUnit(
   runner: HookRunner,
   { id, restart: { action, unit, timeout_ms } }: RestartRequest,
-  done: (outcome: ActionOutcome<HookEnd>) => void,
+  done: Done<HookEnd>,
 ): () => void {
   // What follows `--` is no option.
   const command = [...systemctl, action, '--', unit];
@@ -111,12 +110,8 @@ export function restartUnit(
 }
 
 /** Without this, a restart succeeds with the definition that systemd loaded earlier, and the new one first runs at the next boot. */
-function reloadUnits(
-  runner: HookRunner,
-  { id, unit }: ReloadRequest,
-  done: (outcome: ActionOutcome<null>) => void,
-): () => void {
-  const run = (command: readonly string[], next: (outcome: ActionOutcome<HookEnd>) => void) =>
+function reloadUnits(runner: HookRunner, { id, unit }: ReloadRequest, done: Done<null>): () => void {
+  const run = (command: readonly string[], next: Done<HookEnd>) =>
     runSystemProgram(runner, { id, command, timeoutMs: reloadTimeoutMs }, next);
   let cancel = run(showCommand(unit ?? unitOfSystemd, ['NeedDaemonReload']), (shown) => {
     if (!shown.ok && shown.failure.kind === 'timeout') return done(shown);
@@ -132,7 +127,7 @@ function stopUnits(
   runner: HookRunner,
   directories: readonly string[],
   { id, files }: StopUnitsRequest,
-  done: (outcome: ActionOutcome<readonly string[]>) => void,
+  done: Done<readonly string[]>,
 ): () => void {
   const deleted = files.map(placeOf);
   const stays = (path: string) => existsSync(path) && !deleted.includes(realpathSync.native(path));
@@ -145,7 +140,7 @@ function stopUnits(
     .map((name) => name.replace('@.', '@*.'));
   const [first, ...others] = units;
   if (first === undefined) return deliver(async () => ({ ok: true, result: units }), done);
-  const run = (command: readonly string[], next: (outcome: ActionOutcome<HookEnd>) => void) =>
+  const run = (command: readonly string[], next: Done<HookEnd>) =>
     runSystemProgram(runner, { id, command, timeoutMs: stopTimeoutMs }, next);
   let cancel = run([...showCommand(first, ['ActiveState']), ...others], (shown) => {
     if (!shown.ok && shown.failure.kind === 'timeout') return done(shown);

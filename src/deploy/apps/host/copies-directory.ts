@@ -160,14 +160,10 @@ export function openCopies(options: CopiesOptions): AppCopies {
 
 /** Undefined for a missing path, and null for one that cannot be reached. */
 function statusOf(path: string): BigIntStats | undefined | null {
-  try {
-    return lstatSync(path, { bigint: true, throwIfNoEntry: false });
-  } catch {
-    // The next use of the path names the cause.
-    return null;
-  } finally {
-    noteProgress();
-  }
+  // After an error, the next use of the path names the cause.
+  const status = orElse(() => lstatSync(path, { bigint: true, throwIfNoEntry: false }), null);
+  noteProgress();
+  return status;
 }
 
 function entryAt(path: string): PathEntry | null {
@@ -181,12 +177,9 @@ function entryAt(path: string): PathEntry | null {
 }
 
 export function withoutLinks(path: string): string {
-  try {
-    return shareOf(path)?.path ?? realpathSync.native(path);
-  } catch {
-    // The path does not exist yet, so resolve its parent directory.
-    return path === dirname(path) ? path : join(withoutLinks(dirname(path)), basename(path));
-  }
+  const real = orElse(() => shareOf(path)?.path ?? realpathSync.native(path), null);
+  // If the path does not exist yet, resolve its parent directory.
+  return real ?? (path === dirname(path) ? path : join(withoutLinks(dirname(path)), basename(path)));
 }
 
 // g[impl copies.compared]
@@ -219,9 +212,7 @@ function inspector(copiesAt: CopiesOptions['copiesAt']) {
 /** The text of a link. Null when the directory's owner has replaced or removed the link since its seal was compared. */
 function sealedLink(path: string, seal: string): string | null {
   const link = orElse(() => readlinkSync(path), null);
-  return link !== null && orElse(() => sealOf(lstatSync(path, { bigint: true })) === seal, false)
-    ? link
-    : null;
+  return orElse(() => (sealOf(lstatSync(path, { bigint: true })) === seal ? link : null), null);
 }
 
 async function flushDirectories(

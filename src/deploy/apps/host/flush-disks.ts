@@ -1,6 +1,7 @@
 /** Flushes the local file systems. A bare `sync` would also wait for a share whose server is gone, or for a FUSE program that hangs. */
+
 import { mountTable } from '../../../files/index.ts';
-import type { ActionOutcome, FlushRequest, HookEnd, HookRunner } from '../../ports.ts';
+import type { ActionOutcome, Done, FlushRequest, HookEnd, HookRunner } from '../../ports.ts';
 import { runSystemProgram } from './system-program.ts';
 
 const fileSystemsMax = 256;
@@ -24,7 +25,7 @@ interface Mount {
 export function flushDisks(
   runner: HookRunner,
   request: FlushRequest,
-  done: (outcome: ActionOutcome<null>) => void,
+  done: Done<null>,
   paths = localMountPoints(mountTable()),
 ): () => void {
   const sync = (some: readonly string[], next: (end: ActionOutcome<HookEnd>) => void) =>

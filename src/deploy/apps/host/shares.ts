@@ -1,7 +1,8 @@
 /** Network shares and FUSE mounts. Every call on a share blocks while its server is off, so shares are recognised from the mount table. */
+
 import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { mountTable } from '../../../files/index.ts';
+import { mountTable, orElse } from '../../../files/index.ts';
 import { type AppDefinition, commandsOf, trustedFilesOf } from '../rules/index.ts';
 import { sharePoints } from './flush-disks.ts';
 
@@ -68,10 +69,7 @@ export function pathsOf(definition: AppDefinition): readonly string[] {
 }
 
 function linkAt(path: string): string | null {
-  try {
-    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() ? readlinkSync(path) : null;
-  } catch {
-    // No other call gets past this name either.
-    return null;
-  }
+  const isLink = () => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink();
+  // After an error, no other call gets past this name either.
+  return orElse(() => (isLink() ? readlinkSync(path) : null), null);
 }

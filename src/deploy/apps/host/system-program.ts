@@ -1,5 +1,6 @@
 /** Runs a program of the system, such as `systemctl`, as a step of an app, and puts its failure into words. */
-import type { ActionFailure, ActionOutcome, HookEnd, HookRunner } from '../../ports.ts';
+
+import type { ActionFailure, Done, HookEnd, HookRunner } from '../../ports.ts';
 import { reportsDeniedRights } from '../rules/index.ts';
 import { denied, failed } from './action-failure.ts';
 
@@ -15,7 +16,7 @@ interface SystemProgram {
 export function runSystemProgram(
   runner: HookRunner,
   { name, ...program }: SystemProgram,
-  done: (outcome: ActionOutcome<HookEnd>) => void,
+  done: Done<HookEnd>,
 ): () => void {
   const words = name ?? program.command.filter((word) => !word.startsWith('--')).join(' ');
   const run = {

@@ -2,8 +2,10 @@
  * The machine's time zones, found as the C library finds them, so that local time is what `date` shows. Node differs: it reads the
  * zone once, goes by the name of a link and not by the file, knows no POSIX rules, and has zone data of its own age.
  */
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { orElse } from '../../../files/index.ts';
 import { isTimeZone, utcOffsetMs } from '../../../text/index.ts';
 import { readZoneFile, readZoneRule, type UtcOffset } from '../rules/index.ts';
 
@@ -30,11 +32,9 @@ export function namedZone(name: string): UtcOffset | null {
 }
 
 function zoneInFile(path: string): UtcOffset | null {
-  try {
+  // The C library also goes on to its next source, whatever the error.
+  return orElse(() => {
     const stats = statSync(path);
     return stats.isFile() && stats.size <= zoneBytesMax ? readZoneFile(readFileSync(path)) : null;
-  } catch {
-    // The C library also goes on to its next source, whatever the error.
-    return null;
-  }
+  }, null);
 }

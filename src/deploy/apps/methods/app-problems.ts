@@ -17,7 +17,7 @@ export function appProblems(parts: DeployView): readonly Problem[] {
     (failed.length === 0 ? [] : apps.safety()).flatMap((one) => (one.undone ? [one.app] : [])),
   );
   const failing = failed.flatMap(({ app, installed, held, attempts, lastError, step }): Problem | [] => {
-    const failure = { app, error: lastError ?? '' };
+    const failure = { app, error: lastError };
     const code = failureCode({ isStopped: held, isUndone: undone.has(app), installed, step });
     const row = code === 'app-rolled-back' ? apps.app(app) : null;
     if (row !== null && isPutOff(row.phase)) return [];
@@ -81,7 +81,7 @@ export function appProblems(parts: DeployView): readonly Problem[] {
     fetches,
     misfits,
     differing(rows),
-    shared(rows, parts.system),
+    parts.system.survey.shared(rows).map((file) => problemOf('file-shared', file)),
   ].flatMap((some) => some.slice(0, appProblemsMax));
 }
 
@@ -100,8 +100,4 @@ function differing(rows: readonly AppRow[]): readonly Problem[] {
       return [problemOf('file-differs', { app: name, difference: difference ?? '' })];
     },
   );
-}
-
-function shared(rows: readonly AppRow[], { survey }: DeployView['system']): readonly Problem[] {
-  return survey.shared(rows).map((file) => problemOf('file-shared', file));
 }

@@ -6,7 +6,7 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join, parse } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { fileReason, readTextFile } from '../../../files/index.ts';
+import { fileReason, orElse, readTextFile } from '../../../files/index.ts';
 import type { Problem } from '../../../operator/index.ts';
 import type { NodeLog } from '../../../ports/index.ts';
 import { errorText, isName, printable, problemOf, type RequestActor } from '../../../protocol/index.ts';
@@ -222,7 +222,9 @@ const wordsMax = 500;
  * `unquoted`: `why` without any text of the file, which the leader gets only with `tell_leader`.
  */
 export function refusedFile(path: string, why: string, unquoted = why): RefusedFile {
-  const text = (textOf(path) ?? '').replaceAll(/^[ \t]*#.*$/gm, '');
+  // A file that cannot be read has said so in its refusal already.
+  const whole = orElse(() => readTextFile(path, definitionFileBytesMax), '');
+  const text = whole.replaceAll(/^[ \t]*#.*$/gm, '');
   const words = [...new Set(text.match(/[a-z0-9-]+/gi))].filter(isName);
   const tellsLeader = /^(true|yes|on)$/i.test(fieldOf(text, 'tell_leader'));
   return {
@@ -237,13 +239,4 @@ export function refusedFile(path: string, why: string, unquoted = why): RefusedF
 function fieldOf(text: string, field: string): string {
   const after = (start: string) => new RegExp(`${start}"?${field}"? ?: *["']?([\\w-]+)`, 'm').exec(text)?.[1];
   return after('^') ?? after('(?:^[ \\t]+|[{,] ?)') ?? '';
-}
-
-/** Null when the file cannot be read, which its refusal has said already. */
-function textOf(path: string): string | null {
-  try {
-    return readTextFile(path, definitionFileBytesMax);
-  } catch {
-    return null;
-  }
 }

@@ -17,8 +17,6 @@ import { groveSigners } from './grove-signers.ts';
 import { readFleet, readMemberApps } from './read-fleet.ts';
 import type { GroveSigners } from './signers-results.ts';
 
-const unavailable = refusalOf('no-reports');
-
 export function showsOutput({ role }: DeployCall): boolean {
   return role !== 'read';
 }
@@ -49,7 +47,7 @@ export const fleetMethods = {
       const [status] = statusesOf(node, new Set([fingerprint]));
       const peers = node.peers();
       if (!peers.ok) return peers;
-      if (apps == null || status === undefined) return unavailable;
+      if (apps == null || status === undefined) return refusalOf('no-reports');
       const known = status.is_self
         ? call.dialableAddresses()
         : (peers.value.find((peer) => peer.fingerprint === fingerprint)?.addresses ?? []);

@@ -3,7 +3,13 @@
  * leaves the other members up to date, and with the retired key, so their status cannot show this.
  */
 
-import { currentPayload, type Environment, knownReports, type Problem } from '../../../operator/index.ts';
+import {
+  currentPayload,
+  type Environment,
+  knownReports,
+  type NamedMember,
+  type Problem,
+} from '../../../operator/index.ts';
 import {
   appOfParam,
   appValues,
@@ -39,9 +45,7 @@ interface KnownList {
   readonly keys?: readonly string[];
 }
 
-interface Reporting {
-  readonly fingerprint: string;
-  readonly label: string;
+interface Reporting extends NamedMember {
   /** Null without a report. */
   readonly details: ReportDetails | null;
 }
@@ -52,8 +56,7 @@ const noKeys = reportedSigners({ serial: 0, keys: [] });
 export function groveSigners(parts: DeployView): Result<GroveSigners, Refusal> {
   const payload = currentPayload(parts);
   if (payload === null) return refusalOf('no-grove');
-  const { leader_fp } = payload;
-  if (leader_fp !== parts.ownFingerprint) return refusalOf('not-leader', payload.leader_fp);
+  if (payload.leader_fp !== parts.ownFingerprint) return refusalOf('not-leader', payload.leader_fp);
   const reporting = reportingMembers(parts, payload);
   const newest = newestList(parts, payload, reporting);
   const members = reporting

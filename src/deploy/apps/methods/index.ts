@@ -11,6 +11,7 @@ import {
   memberLabelName,
   nameRule,
   refusalOf,
+  refuse,
   unacceptedGuards,
   unprefixedName,
 } from '../../../protocol/index.ts';
@@ -25,6 +26,7 @@ import {
   parseDefinitionFile,
   resolveApp,
 } from '../index.ts';
+import type { AppDifferenceView } from '../rules/app-difference.ts';
 import type { AppAsk, AppDefinition } from '../rules/app-types.ts';
 import { holdMsMax, isJudgedByPattern, withKnownFields } from '../rules/index.ts';
 import { listApps, listMappings, overwrittenFiles, overwrittenText, showApp } from './app-views.ts';
@@ -33,7 +35,6 @@ import { showsOutput } from './fleet.ts';
 import type {
   AppApplied,
   AppCreated,
-  AppDifferenceView,
   AppPreviewed,
   AppSummary,
   AppView,
@@ -83,7 +84,7 @@ export const appsMethods = {
     result: result<AppCreated>(),
     run: async (call, { text, accept }) => {
       const file = parseDefinitionFile(text);
-      if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
+      if (!file.ok) return refuseMistakes(file.problems);
       return create(call, file.definition, ['app', 'generation'], placed(file.warnings), accept);
     },
   }),
@@ -96,7 +97,7 @@ export const appsMethods = {
     result: result<AppApplied | AppPreviewed>(),
     run: async (call, { text, dry_run, accept }) => {
       const file = parseDefinitionFile(text);
-      if (!file.ok) return { ok: false, reason: mistakes(file.problems) };
+      if (!file.ok) return refuseMistakes(file.problems);
       const { definition, warnings } = file;
       if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
       const refused = dry_run ? null : refuseMisfits(call, definition, accept);
@@ -378,13 +379,9 @@ async function ask<Field extends keyof Settled>(
   return { ok: true, value: Object.fromEntries(fields) as Pick<Settled, Field> };
 }
 
-function mistakes(problems: readonly FileProblem[]): Refusal {
-  const message = describeProblems(problems, null);
-  return {
-    code: 'invalid_request',
-    message,
-    details: { problems: problems.map((problem) => ({ ...problem })) },
-  };
+function refuseMistakes(problems: readonly FileProblem[]): Refused {
+  const listed = problems.map((problem) => ({ ...problem }));
+  return refuse('invalid_request', describeProblems(problems, null), { problems: listed });
 }
 
 /** The leader's own apps would otherwise show a `read` key the reasons that `/grove/apps` keeps from it. */

@@ -49,11 +49,11 @@ export function appsOf(member: JudgedMember, payload: Payload) {
   const report = heard?.report;
   const list = report === undefined ? null : listedAppsOf(report);
   const definitions = definitionsOf(payload, fingerprint);
+  const allTroubles = () => (report === undefined ? [] : detailsOf(report).troubles);
   const apps = (list?.apps ?? []).map((listed): CountedApp => {
     const { app, seq } = listed;
     const state = stateOf(listed, member);
-    const troubles = () =>
-      report === undefined ? [] : detailsOf(report).troubles.filter((one) => one.app === app);
+    const troubles = () => allTroubles().filter((one) => one.app === app);
     return {
       fingerprint,
       member,
@@ -71,7 +71,7 @@ export function appsOf(member: JudgedMember, payload: Payload) {
           ? requestAdvice(first, listed, {
               fingerprint,
               label: member.label,
-              troubles: report === undefined ? [] : detailsOf(report).troubles,
+              troubles: allTroubles(),
               ...waysBack,
               payload,
               isOnLeader: true,

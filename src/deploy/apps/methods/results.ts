@@ -2,6 +2,7 @@
 
 import type { ValueSource } from '../../../operator/settings/types.ts';
 import type { AppHealth, FetchProgress, ParamKind, RequestActor } from '../../../protocol/index.ts';
+import type { AppPreviewView } from '../rules/app-difference.ts';
 import type { AppDefinition } from '../rules/app-types.ts';
 
 /**
@@ -108,30 +109,6 @@ export interface AppView {
   readonly hold?: { readonly until: string | null };
   /** Newest first. */
   readonly operations: readonly OperationView[];
-}
-
-/** How the files of an app differ from their expected content, and which commands a repair would run. */
-export interface AppDifferenceView {
-  readonly app: string;
-  readonly files: readonly {
-    readonly target: string;
-    readonly state: 'same' | 'differs' | 'unknown';
-    readonly detail: string | null;
-    /** The removed and added lines of the file, with secrets hidden. */
-    readonly diff: string | null;
-  }[];
-  /** The app's unit, if it should run and does not. */
-  readonly unit?: string | null;
-  readonly runs: readonly string[];
-}
-
-/** What a definition would change. */
-export interface AppPreviewView extends AppDifferenceView {
-  readonly created: boolean;
-  readonly changed: readonly string[];
-  readonly dropped: readonly string[];
-  readonly mapped: readonly { readonly app_param: string; readonly grove_param: string }[];
-  readonly unmapped: readonly { readonly app_param: string; readonly grove_param: string }[];
 }
 
 /** What somebody had written into a file of an app before the node wrote it anew. */

@@ -22,7 +22,6 @@ export function publishedListNotes(node: DeployView, wanted: Change): readonly s
     const read = kind === 'app' && mayWriteList(value, {}) ? readSignedApp(value) : null;
     const parsed = read?.ok === true ? parseDefinitionFile(read.value.text, 'signed') : null;
     const list = parsed?.ok === true ? listWrittenBy(parsed.definition, {}) : null;
-    if (parsed?.ok !== true || list === null) return [];
-    return olderListNotes(node, list);
+    return list === null ? [] : olderListNotes(node, list);
   });
 }

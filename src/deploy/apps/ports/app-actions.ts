@@ -6,9 +6,10 @@
  * registered it, and never after the returned cancel function, which is idempotent. A cancelled action may still
  * finish, completely or not at all.
  */
+
 import type { AppRender, AppRestart, AppSignal, AppValues } from '../rules/app-types.ts';
 import type { AppFileRow } from './app-store.ts';
-import type { HookEnd } from './hook-runner.ts';
+import type { HookEnd, HookRun } from './hook-runner.ts';
 
 export interface ActionFailure {
   readonly kind: /** The template is no template, or names what the app lacks. */
@@ -38,6 +39,8 @@ export interface ActionFailure {
 export type ActionOutcome<Result> =
   | { readonly ok: true; readonly result: Result }
   | { readonly ok: false; readonly failure: ActionFailure };
+
+export type Done<Result> = (outcome: ActionOutcome<Result>) => void;
 
 export interface RenderRequest {
   readonly app: string;
@@ -130,35 +133,23 @@ export type FileComparison =
       readonly file?: AppFileRow;
     };
 
-export interface RestartRequest {
-  /** Unique, as the id of a hook run. */
-  readonly id: string;
+export interface RestartRequest extends Pick<HookRun, 'id'> {
   readonly restart: AppRestart;
 }
 
-export interface ReloadRequest {
-  /** Unique, as the id of a hook run. */
-  readonly id: string;
+export interface ReloadRequest extends Pick<HookRun, 'id'> {
   /** The unit about which systemd is asked whether its files have changed. Null: reload without that question. */
   readonly unit: string | null;
 }
 
-export interface StopUnitsRequest {
-  /** Unique, as the id of a hook run. */
-  readonly id: string;
+export interface StopUnitsRequest extends Pick<HookRun, 'id'> {
   /** Unit files that are about to be deleted. */
   readonly files: readonly string[];
 }
 
-export interface FlushRequest {
-  /** Unique, as the id of a hook run. */
-  readonly id: string;
-  readonly timeoutMs: number;
-}
+export type FlushRequest = Pick<HookRun, 'id' | 'timeoutMs'>;
 
-export interface UnitRequest {
-  /** Unique, as the id of a hook run. */
-  readonly id: string;
+export interface UnitRequest extends Pick<HookRun, 'id'> {
   /** With its ending: `nginx.service`. */
   readonly unit: string;
   /** The node saw it run. */
@@ -170,20 +161,20 @@ export type UnitRunState = 'runs' | 'stopped' | 'unknown';
 
 export interface AppActions {
   /** Renders the template and reads the target. Writes nothing. */
-  draftFile(request: RenderRequest, done: (outcome: ActionOutcome<FileDraft>) => void): () => void;
+  draftFile(request: RenderRequest, done: Done<FileDraft>): () => void;
   /** Null: there is no such file. */
-  readFile(target: string, done: (outcome: ActionOutcome<FoundFile | null>) => void): () => void;
+  readFile(target: string, done: Done<FoundFile | null>): () => void;
   /** Writes a private copy with the target's file name for a check to read, and answers with its path. */
-  stageFile(request: StageRequest, done: (outcome: ActionOutcome<string>) => void): () => void;
+  stageFile(request: StageRequest, done: Done<string>): () => void;
   /**
    * Writes the content to the target. Readers see the complete old or the complete new file, also after a
    * power loss, unless the file cannot be replaced by renaming. Access list, security label and an owner that is not named stay, or
    * nothing is written. A symbolic link as target is refused. `changed` is false when the file already had the right
    * content; when it is true, the file is on the disk.
    */
-  putFile(request: PutRequest, done: (outcome: ActionOutcome<RenderResult>) => void): () => void;
+  putFile(request: PutRequest, done: Done<RenderResult>): () => void;
   /** Compares the target with what template and values say, and writes nothing. */
-  compareFile(request: RenderRequest, done: (outcome: ActionOutcome<FileComparison>) => void): () => void;
+  compareFile(request: RenderRequest, done: Done<FileComparison>): () => void;
   /**
    * Calls `changed` with the path of a file that may have been written, as far as the system reports it. Returns a
    * function that ends the watch.
@@ -192,30 +183,24 @@ export interface AppActions {
   /** One name for a file, whatever links its directory has. One synchronous step. */
   placeOf(target: string): string;
   /** Sends the signal to the process named in the pid file, and to nobody when the file is missing or known to be stale. */
-  signalProcess(
-    signal: AppSignal,
-    done: (outcome: ActionOutcome<{ readonly pid: number }>) => void,
-  ): () => void;
+  signalProcess(signal: AppSignal, done: Done<{ readonly pid: number }>): () => void;
   /** Whether a unit runs. Costs no process while it does. */
-  compareUnit(request: UnitRequest, done: (outcome: ActionOutcome<UnitRunState>) => void): () => void;
+  compareUnit(request: UnitRequest, done: Done<UnitRunState>): () => void;
   /** A text that differs after each start of the unit. Null: systemd does not say, or the unit is not meant to keep running. */
-  unitInvocation(
-    request: Pick<UnitRequest, 'id' | 'unit'>,
-    done: (outcome: ActionOutcome<string | null>) => void,
-  ): () => void;
+  unitInvocation(request: Pick<UnitRequest, 'id' | 'unit'>, done: Done<string | null>): () => void;
   /** Whether the command asks for a restart of this node. One synchronous step. */
   restartsNode(command: readonly string[]): boolean;
   /** Has systemd read its unit files again. Succeeds on a machine without systemd. */
-  reloadUnits(request: ReloadRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
+  reloadUnits(request: ReloadRequest, done: Done<null>): () => void;
   /**
    * Stops the units that are defined only by `request.files`, and answers with their names. The list is empty if all were inactive,
    * or without systemd.
    */
-  stopUnits(request: StopUnitsRequest, done: (outcome: ActionOutcome<readonly string[]>) => void): () => void;
+  stopUnits(request: StopUnitsRequest, done: Done<readonly string[]>): () => void;
   /** Flushes all local file systems. */
-  flushDisks(request: FlushRequest, done: (outcome: ActionOutcome<null>) => void): () => void;
+  flushDisks(request: FlushRequest, done: Done<null>): () => void;
   /** One GET, without a proxy or a redirect. `ok`, with the status, for 2xx. */
-  probeHttp(request: HttpProbeRequest, done: (outcome: ActionOutcome<number>) => void): () => void;
+  probeHttp(request: HttpProbeRequest, done: Done<number>): () => void;
   /** `systemctl ACTION UNIT`, with a time limit. `ok` when it exited with 0. Cancelling stops it. */
-  restartUnit(request: RestartRequest, done: (outcome: ActionOutcome<HookEnd>) => void): () => void;
+  restartUnit(request: RestartRequest, done: Done<HookEnd>): () => void;
 }

@@ -13,7 +13,7 @@ import type { AppDefinition, AppStepName, AppValues, HookReason, ParamChange } f
 import type { HookNews } from '../rules/hook-input.ts';
 import type { ActionOutcome, FileComparison, UnitRunState } from './app-actions.ts';
 import type { AppContent, FileBlocks, FileRights, ReadObject } from './app-copies.ts';
-import type { AppFileRow, CheckResult } from './app-store.ts';
+import type { AppFileRow, AppStore, CheckResult } from './app-store.ts';
 
 export interface AppTask {
   /** Unique among the tasks of this node: 1 to 48 letters, digits, `-` and `_`. The ids of its runs begin with it. */
@@ -312,10 +312,7 @@ export interface PackageNotes {
 }
 
 /** Tells the files that were written for an app from those that somebody else wrote. A lost row costs one needless copy. */
-export interface FileSeals {
-  files(app: string): readonly AppFileRow[];
-  saveFile(app: string, file: AppFileRow): void;
-}
+export type FileSeals = Pick<AppStore, 'files' | 'saveFile'>;
 
 /** A file that a signed app has written. */
 export interface LedgerFile {

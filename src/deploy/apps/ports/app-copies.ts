@@ -8,7 +8,7 @@
 
 import type { ObjectRef } from '../../files/rules/manifest.ts';
 import type { AppDefinition, AppRender } from '../rules/app-types.ts';
-import type { ActionOutcome, FileContent, FileOwner, PutRequest, RenderResult } from './app-actions.ts';
+import type { ActionOutcome, Done, FileContent, FileOwner, PutRequest, RenderResult } from './app-actions.ts';
 
 /** The bytes of a file, named as a manifest names them. */
 export interface FileBlocks {
@@ -68,8 +68,6 @@ export interface CopiesRecord {
 
 /** Asks the node for a manifest or a block. `done` gets null when the node lacks it, and may be called inside the call. */
 export type ReadObject = (sha256: string, done: (bytes: Uint8Array | null) => void) => void;
-
-type Done<Result> = (outcome: ActionOutcome<Result>) => void;
 
 /** The store of one app, and the access to its targets, for one task. */
 export interface AppCopies {

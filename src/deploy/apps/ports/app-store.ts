@@ -103,7 +103,6 @@ export interface PendingNotice {
 }
 
 export type OperationKind = 'install' | 'on_change';
-export type OperationState = 'running' | 'succeeded' | 'failed' | 'interrupted';
 
 /** One param an operation is about: which change of the grove, and a digest of the value. Secret values have none. */
 export interface OperationChange {
@@ -137,7 +136,7 @@ export interface OperationRow extends NewOperation {
   readonly checks?: readonly CheckResult[];
   readonly id: number;
   readonly app: string;
-  readonly state: OperationState;
+  readonly state: 'running' | 'succeeded' | 'failed' | 'interrupted';
   readonly startedAt: string;
   readonly finishedAt: string | null;
   readonly durationMs: number | null;
@@ -180,16 +179,12 @@ export interface AppRedefinition {
 }
 
 /** No interface: the declarations of other files could not name one that is not exported. */
-type OperationEnd = {
-  readonly id: number;
-  readonly app: string;
+type OperationEnd = Pick<
+  OperationRow,
+  'id' | 'app' | 'durationMs' | 'exitCode' | 'signal' | 'detail' | 'output'
+> & {
   readonly state: 'succeeded' | 'failed';
   readonly at: string;
-  readonly durationMs: number | null;
-  readonly exitCode: number | null;
-  readonly signal: string | null;
-  readonly detail: string | null;
-  readonly output: string | null;
   /** Why the operation is not retried without an operator; absent when it is. */
   readonly held?: string;
   readonly step?: AppStepName;

@@ -66,7 +66,7 @@ export type Assignment =
   | { readonly app: string; readonly is: 'withdrawn' };
 
 /** A value that was set on this machine for a signed app that has ended. A secret is encrypted. */
-interface LeftValue {
+export interface LeftValue {
   readonly name: string;
   readonly value: string;
   readonly isSecret: boolean;

@@ -14,6 +14,7 @@ import {
   step,
 } from '../../../protocol/index.ts';
 import type { Param, Refusal, Result } from '../../../protocol/types.ts';
+import type { AppFacts } from './app-phase.ts';
 import { appValueProblem } from './app-safety.ts';
 import type {
   AppDefinition,
@@ -35,15 +36,11 @@ export interface HeldValue {
 }
 
 /** An app as it is, its values readable. */
-export interface HeldApp {
-  readonly definition: AppDefinition;
-  readonly installed: boolean;
-  readonly generation: number;
-  readonly appliedGeneration: number;
-  /** Operations started since the last success. */
-  readonly attempts: number;
-  /** Why a command has to run although no value changed; null when none has to. */
-  readonly pendingRun: PendingRunReason | null;
+export interface HeldApp
+  extends Pick<
+    AppFacts,
+    'definition' | 'installed' | 'generation' | 'appliedGeneration' | 'attempts' | 'pendingRun'
+  > {
   /** The newest values were undone, so the app runs with its last good ones, whatever `attempts` says. */
   readonly isPutBack?: boolean;
   /** The app has files, and no run has written them for good yet. */

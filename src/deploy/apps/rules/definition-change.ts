@@ -49,7 +49,9 @@ export function changeDefinition(app: HeldApp, after: AppDefinition): Result<Def
   return {
     ok: true,
     value: {
-      fields: changedFields(before, after),
+      fields: [...appFields, 'signed' as const]
+        .filter((field) => !agreeIn([field], before, after))
+        .map(writtenName),
       dropped,
       stored: restored.flatMap(({ name }) => {
         const value = values[name]?.value ?? null;
@@ -88,12 +90,6 @@ function changeMappings({ definition: before, mappings }: HeldApp, after: AppDef
     now.get(appParam) === groveParam ? [] : [{ appParam, groveParam }],
   );
   return { mapped, unmapped };
-}
-
-function changedFields(before: AppDefinition, after: AppDefinition): string[] {
-  return [...appFields, 'signed' as const]
-    .filter((field) => !agreeIn([field], before, after))
-    .map(writtenName);
 }
 
 function agreeIn(

@@ -10,7 +10,7 @@ export * from './app-plan.ts';
 export * from './app-safety.ts';
 export * from './app-sources.ts';
 export * from './app-status.ts';
-export type * from './app-types.ts';
+export * from './app-types.ts';
 export * from './change-intake.ts';
 export * from './chown-advice.ts';
 export * from './command-files.ts';

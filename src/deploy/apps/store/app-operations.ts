@@ -45,7 +45,13 @@ export function operationsTable({ durable, relaxed: connection }: Connections) {
   const noteExit = connection.prepare(
     'UPDATE app_operations SET exit_code = 0, restart_begun = ? WHERE id = ?',
   );
-  const read = (columns: OperationColumns) => toOperation(columns, connection.path);
+  const read = ({ checks, ...columns }: OperationColumns): OperationRow => ({
+    ...columns,
+    changes: parseJson<readonly OperationChange[]>(columns.changes, connection.path),
+    actor: parseJson<RequestActor>(columns.actor, connection.path),
+    restartBegun: columns.restartBegun === 1,
+    ...(checks !== null && { checks: parseJson<readonly CheckResult[]>(checks, connection.path) }),
+  });
   const openPhase = connection.prepare<{ readonly json: string }>(
     `SELECT phase_json AS json FROM apps
      WHERE name = ? AND (phase_json ->> 'is' != 'settled' OR tried_params_json != '[]' OR ? IN ('undo', 'prepare'))`,
@@ -154,7 +160,7 @@ export function operationWriter(
   const insert = connection.prepare<{ readonly id: number }>(
     `INSERT INTO app_operations (app_name, kind, reason, attempt, generation, grove_seq, changes_json, actor_json,
        state, started_at)
-     VALUES (@app, @kind, @reason, @attempt, @generation, @groveSeq, @changesJson, @actorJson, 'running', @at)
+     VALUES (@app, @kind, @reason, @attempt, @generation, @groveSeq, @changes, @actor, 'running', @at)
      RETURNING id`,
   );
   const prune = connection.prepare(
@@ -163,29 +169,14 @@ export function operationWriter(
   );
 
   return (app, operation, at) => {
-    const { kind, reason, attempt, generation, groveSeq, changes, actor } = operation;
     const row = insert.get({
+      ...operation,
       app,
-      kind,
-      reason,
-      attempt,
-      generation,
-      groveSeq,
-      changesJson: JSON.stringify(changes),
-      actorJson: JSON.stringify(actor),
       at,
+      changes: JSON.stringify(operation.changes),
+      actor: JSON.stringify(operation.actor),
     });
     prune.run({ app });
     return row?.id ?? 0;
-  };
-}
-
-function toOperation({ checks, ...columns }: OperationColumns, path: string): OperationRow {
-  return {
-    ...columns,
-    changes: parseJson<readonly OperationChange[]>(columns.changes, path),
-    actor: parseJson<RequestActor>(columns.actor, path),
-    restartBegun: columns.restartBegun === 1,
-    ...(checks !== null && { checks: parseJson<readonly CheckResult[]>(checks, path) }),
   };
 }

@@ -86,18 +86,27 @@ export function appsTable(
     'UPDATE app_params SET value = @value, told_value = iif(@isDelivered, @value, told_value) WHERE app_name = @app AND name = @name',
   );
   const writeProgress = progressWriter(durable);
-  const follow = ({ definition }: NewAppRow) => {
-    const mapped = Object.entries(definition.follow ?? {}).map(([appParam, groveParam]) => {
-      return { appParam, groveParam };
-    });
-    writeProgress({ app: definition.name, map: null, progress: [], mapped });
-  };
   const leaveSecrets = leftSecretsWriter(durable);
   const keepFormerSecrets = formerSecretsWriter(durable);
   const forgetOffer = durable.prepare(forgetOfferSql);
   const insertApp = (row: NewAppRow) => {
-    insert.run(toColumns(row));
-    follow(row);
+    const { definition, generation, appliedGeneration, attempts, lastError, createdAt } = row;
+    insert.run({
+      name: definition.name,
+      definitionJson: JSON.stringify(definition),
+      installed: row.installed ? 1 : 0,
+      generation,
+      appliedGeneration,
+      attempts,
+      lastError,
+      createdAt,
+      signedValue: definition.signed?.value ?? null,
+    });
+    const mapped = Object.entries(definition.follow ?? {}).map(([appParam, groveParam]) => ({
+      appParam,
+      groveParam,
+    }));
+    writeProgress({ app: definition.name, map: null, progress: [], mapped });
     assert((count.get()?.apps ?? 0) <= appsMax, `a node has at most ${appsMax} apps`);
   };
   const deleteApp = (name: string) => {
@@ -169,16 +178,10 @@ function readApps(connection: Writer) {
   const following = connection.prepare<{ readonly app: string; readonly installed: number }>(
     'SELECT name AS app, installed FROM apps WHERE name IN (SELECT app_name FROM grove_param_mappings) ORDER BY name',
   );
-  const failing = connection.prepare<{
-    readonly app: string;
-    readonly installed: number;
-    readonly isHeld: number;
-    readonly attempts: number;
-    readonly lastError: string;
-    readonly step: AppStepName | null;
-    readonly exitCode: number | null;
-    readonly isUndone: number;
-  }>(
+  const failing = connection.prepare<
+    Omit<ReturnType<AppStore['failingApps']>[number], 'installed' | 'held' | 'isUndone'> &
+      Record<'installed' | 'isHeld' | 'isUndone', number>
+  >(
     `SELECT name AS app, installed, phase_json ->> 'is' = 'stopped' AS isHeld, attempts, last_error AS lastError,
        failed_step AS step, failed_exit_code AS exitCode,
        coalesce(phase_json ->> '$.resumes.is', phase_json ->> 'is') = 'undone' AS isUndone
@@ -320,20 +323,6 @@ function untilNextWrite<Result extends object>(connection: Writer, read: () => R
     const result = (cached?.count === count ? cached?.result.deref() : undefined) ?? read();
     cached = { count, result: new WeakRef(result) };
     return result;
-  };
-}
-
-function toColumns(row: NewAppRow) {
-  return {
-    name: row.definition.name,
-    definitionJson: JSON.stringify(row.definition),
-    installed: row.installed ? 1 : 0,
-    generation: row.generation,
-    appliedGeneration: row.appliedGeneration,
-    attempts: row.attempts,
-    lastError: row.lastError,
-    createdAt: row.createdAt,
-    signedValue: row.definition.signed?.value ?? null,
   };
 }
 

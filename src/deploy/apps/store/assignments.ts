@@ -5,7 +5,15 @@ import { appOfParam, memoized } from '../../../protocol/index.ts';
 import type { Writer } from '../../../store/database.ts';
 import { parseJson } from '../../../store/encoding.ts';
 import { type Declared, reads, write } from '../../../store/write-needs.ts';
-import type { NewAppRow, AssignedText, Assignment, AssignmentStore, OfferAnswer } from '../../ports.ts';
+import type {
+  AssignedText,
+  Assignment,
+  AssignmentStore,
+  LeftValue,
+  NewAppRow,
+  OfferAnswer,
+} from '../../ports.ts';
+import { firstRun } from '../rules/index.ts';
 
 interface AssignmentSources {
   readonly assigned: () => readonly AssignedText[];
@@ -96,11 +104,9 @@ function writeAssignments(
      WHERE app_name = @app AND own.value IS NOT NULL AND param.value ->> 'name' = own.name
        AND own.name NOT IN (SELECT app_param_name FROM grove_param_mappings WHERE app_name = @app)`,
   );
-  const left = connection.prepare<{
-    readonly name: string;
-    readonly value: string;
-    readonly isSecret: number;
-  }>('SELECT name, value, is_secret AS isSecret FROM app_left_values WHERE app_name = ? ORDER BY name');
+  const left = connection.prepare<Omit<LeftValue, 'isSecret'> & { readonly isSecret: number }>(
+    'SELECT name, value, is_secret AS isSecret FROM app_left_values WHERE app_name = ? ORDER BY name',
+  );
   const dropOne = connection.prepare('DELETE FROM app_left_values WHERE app_name = ? AND name = ?');
   const dropAll = connection.prepare('DELETE FROM app_left_values WHERE app_name = ?');
 
@@ -117,15 +123,7 @@ function writeAssignments(
     begin: write('plain', (definition, values, createdAt) =>
       connection.write(() => {
         const generation = values.length === 0 ? 1 : 2;
-        insertApp({
-          definition,
-          installed: true,
-          generation,
-          appliedGeneration: 1,
-          attempts: 0,
-          lastError: null,
-          createdAt,
-        });
+        insertApp({ ...firstRun, definition, installed: true, generation, createdAt });
         markMissed();
         setPendingRun.run(definition.name);
         for (const { name, value } of values) {

@@ -21,6 +21,8 @@ const mappingColumns = `app_name AS app, app_param_name AS appParam, grove_param
   applied_seq AS appliedSeq, pending_seq AS pendingSeq, misfit`;
 const joined = 'grove_param_mappings JOIN grove_mapping_progress USING (app_name, app_param_name)';
 
+const countSql = 'SELECT count(*) AS mappings FROM grove_param_mappings';
+const removeSql = 'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?';
 const followable = '(SELECT * FROM grove_params UNION ALL SELECT * FROM grove_facts) AS followed';
 
 /** A column of what a mapping follows. For a join SQLite would copy both tables, whereas a subquery uses their keys. */
@@ -31,9 +33,7 @@ function followedColumn(column: 'name' | 'version_seq'): string {
 // g[impl healing.followed-values]
 /** `verified` gives a param as it was projected from the payload. */
 export function mappingsTable(durable: Writer, verified: (name: string) => ParamRow | undefined) {
-  const remove = durable.prepare(
-    'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?',
-  );
+  const remove = durable.prepare(removeSql);
   const clear = durable.prepare(
     'UPDATE grove_mapping_progress SET applied_seq = NULL, pending_seq = NULL, misfit = NULL',
   );
@@ -102,9 +102,7 @@ function readMappings(connection: Writer, groveParam: AppStore['groveParam']) {
     `SELECT ${mappingColumns} FROM ${joined} WHERE misfit IS NOT NULL AND pending_seq IS NULL
      ORDER BY app_name, app_param_name`,
   );
-  const count = connection.prepare<{ readonly mappings: number }>(
-    'SELECT count(*) AS mappings FROM grove_param_mappings',
-  );
+  const count = connection.prepare<{ readonly mappings: number }>(countSql);
   // The index of waiting mappings contains the app's name, so SQLite reads only the index.
   const pending = connection.prepare<PendingNotice>(
     `SELECT app_name AS app, app_param_name AS appParam, pending_seq AS seq FROM grove_mapping_progress
@@ -198,13 +196,9 @@ export function progressWriter(connection: Writer): (change: MappingsChange) => 
     `UPDATE grove_mapping_progress SET applied_seq = @appliedSeq, misfit = @misfit, pending_seq = NULL
      WHERE app_name = @app AND app_param_name = @appParam`,
   );
-  const count = connection.prepare<{ readonly mappings: number }>(
-    'SELECT count(*) AS mappings FROM grove_param_mappings',
-  );
+  const count = connection.prepare<{ readonly mappings: number }>(countSql);
 
-  const removeMapping = connection.prepare(
-    'DELETE FROM grove_param_mappings WHERE app_name = ? AND app_param_name = ?',
-  );
+  const removeMapping = connection.prepare(removeSql);
 
   return ({ app, map, mapped = [], unmapped = [], progress: taken }) => {
     for (const appParam of unmapped) removeMapping.run(app, appParam);

@@ -6,6 +6,7 @@ import type { LocalState } from '../../../store/healing/recovery-state.ts';
 import type { AppRow, AppStore, RecordedApp, RecordedValue, UnconfirmedChange } from '../../ports.ts';
 import {
   type AppDefinition,
+  firstRun,
   hasGoodStateInPlace,
   lastGoodDefinition,
   needsPrepare,
@@ -78,10 +79,9 @@ export function recordedApps(store: AppStore): Required<RecordedApps> {
 /** Creates each of these apps whose definition is recorded. The store revives those that the note `lostApps` lists. */
 export function createLocalApps(store: AppStore, recorded: RecordedApps, createdAt: string): void {
   const definitions = new Map(recorded.definitions?.map((definition) => [definition.name, definition]));
-  const first = { generation: 1, appliedGeneration: 1, attempts: 0, lastError: null };
   for (const { name, installed } of recorded.apps) {
     const definition = definitions.get(name);
-    if (definition !== undefined) store.createApp({ definition, installed, createdAt, ...first });
+    if (definition !== undefined) store.createApp({ definition, installed, createdAt, ...firstRun });
   }
 }
 

@@ -107,15 +107,11 @@ function reviveApp(apps: AppStore, recorded: RecordedApp): void {
     apps.changeSafety(app, { phase: { is: 'changing', change, isInherited: true } });
   }
   const { phase } = row().pendingRun === 'run' ? afterRestore(row()) : row();
-  const prepared = preparedMark(definition, recorded);
+  const isPrepared =
+    recorded.isPrepared && digestOf(definition) === recorded.digest && hasPrepare(definition);
+  const prepared = isPrepared ? prepareMark(definition) : null;
   const { confirmed = [], migratesAfter = null } = recorded;
   apps.changeSafety(app, { phase, hold, restored, prepared, confirmed, migratesAfter });
-}
-
-function preparedMark(definition: AppDefinition, { digest, isPrepared }: RecordedApp): string | null {
-  return isPrepared && digestOf(definition) === digest && hasPrepare(definition)
-    ? prepareMark(definition)
-    : null;
 }
 
 /** The recorded values that this definition can use. */

@@ -1,14 +1,14 @@
 /** The methods of releases: the history, and the ways back. */
 
 import * as z from 'zod';
-import { historyEntriesMax, result, wantedVersion } from '../../../operator/index.ts';
-import { countSchema, paramNameSchema, seqSchema } from '../../../operator/schemas.ts';
+import { result, wantedVersion } from '../../../operator/index.ts';
+import { paramNameSchema } from '../../../operator/schemas.ts';
 import type { Release } from '../../apps/methods/fleet-results.ts';
 import { method } from '../../method.ts';
 import { revertParams, rollbackParams, undoParams } from '../../rollouts/methods/publish/params.ts';
 import type { Reverted, Undone } from '../../rollouts/methods/publish/results.ts';
 import { withChangedFiles } from './changed-files.ts';
-import { listHistory } from './history.ts';
+import { historyParams, listHistory } from './history.ts';
 import { releasesOf } from './releases.ts';
 import type { ListedVersion, RolledBack } from './results.ts';
 import { revertSettings } from './revert.ts';
@@ -19,12 +19,7 @@ export const releasesMethods = {
   /** The stored versions with their changes, newest first. */
   '/grove/history': method({
     role: 'read',
-    params: () =>
-      z.strictObject({
-        limit: countSchema(1, historyEntriesMax).optional(),
-        before_seq: seqSchema.optional(),
-        name: paramNameSchema.optional(),
-      }),
+    params: historyParams,
     result: result<readonly ListedVersion[]>(),
     run: ({ node }, request) => listHistory(node, request),
   }),

@@ -45,8 +45,9 @@ export async function retryApps(
 /** Publishes the request also for members whose app does not work by their last report: each member decides. */
 export async function restartApp(
   call: DeployCaller,
-  { app, on, ...options }: AppRequest,
+  request: AppRequest,
 ): Promise<Result<Restarted, Refusal>> {
+  const { app, on } = request;
   const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const level = new Names(current.value).level(on);
@@ -55,7 +56,7 @@ export async function restartApp(
   const members = await restartedMembers(call.node, scope);
   if (!members.ok) return namingTheLeader(call, members);
   const { skipped, off = [] } = members.value;
-  const published = await publishForApp(call, { app, on }, scope, members.value, options);
+  const published = await publishForApp(call, request, scope, members.value);
   if (!published.ok) return published;
   const notes = sentence(
     skipped,
@@ -73,10 +74,8 @@ export async function restartApp(
 }
 
 /** Publishes the request also for members whose last report shows no hold, because that report may be outdated. */
-export async function resumeApp(
-  call: DeployCaller,
-  { app, on, ...options }: AppRequest,
-): Promise<Result<Resumed, Refusal>> {
+export async function resumeApp(call: DeployCaller, request: AppRequest): Promise<Result<Resumed, Refusal>> {
+  const { app, on } = request;
   const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const level = new Names(current.value).level(on);
@@ -85,13 +84,7 @@ export async function resumeApp(
   const found = await resumedMembers(call.node, scope);
   if (!found.ok) return namingTheLeader(call, found);
   const { clocks, ...members } = found.value;
-  const published = await publishForApp(
-    call,
-    { app, on },
-    { ...scope, ...(clocks && { clocks }) },
-    members,
-    options,
-  );
+  const published = await publishForApp(call, request, { ...scope, ...(clocks && { clocks }) }, members);
   if (!published.ok) return published;
   const notes = [
     ...sentence(members.skipped, (labels) => `No hold of ${app} is reported by ${labels}.`),
@@ -101,17 +94,14 @@ export async function resumeApp(
   return answer(published.value, { resume }, notes);
 }
 
-/** `named`: the app and the place, as the operator gave them. */
 async function publishForApp(
   call: DeployCaller,
-  named: { readonly app: string; readonly on: string },
+  { app, on, ...options }: AppRequest,
   scope: RetryScope,
   { asked, skipped }: RestartedMembers,
-  options: PublishOptions,
 ) {
   const isUnknown = asked.length + skipped.length === 0;
-  const unknown =
-    isUnknown && ((await unknownApp(call, named.app)) ?? { ...named, hint: 'see `apps fleet`' });
+  const unknown = isUnknown && ((await unknownApp(call, app)) ?? { app, on, hint: 'see `apps fleet`' });
   const objections = unknown ? [guarded('unknown-app', unknown)] : [];
   return change(call, { kind: 'retry', scope }, options, numbered, [], objections);
 }

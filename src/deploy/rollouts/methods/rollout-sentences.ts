@@ -52,12 +52,7 @@ export function leaderSentences(
     .sort((left, right) => rankOf(left) - rankOf(right) || isAsked(right) - isAsked(left));
   const room = sentencesMax - ofTrial.length;
   const rest = notable.length - room;
-  const more: RolloutSentence = {
-    text: `And ${rest} more.`,
-    ...nextSteps(run(ctlStep('grove rollout'))),
-    mood: 'bad',
-    fingerprint: null,
-  };
+  const more = badSentence(`And ${rest} more.`, run(ctlStep('grove rollout')));
   const named = [headline(current), ...ofTrial, ...notable.slice(0, room).map(sentenceOf)];
   return rest > 0 ? [...named, more] : [...named];
 }

@@ -252,14 +252,10 @@ function fileSentences({ members }: GroveVerdicts): readonly RolloutSentence[] {
 const outside: Rollout = {
   is_member: false,
   sentences: [
-    {
-      text: 'This node is in no grove.',
-      ...nextSteps(
-        say`${run(ctlStep('grove init'))} to start one, or ${ctlStep('grove join')} with an invite`,
-      ),
-      mood: 'bad',
-      fingerprint: null,
-    },
+    badSentence(
+      'This node is in no grove.',
+      say`${run(ctlStep('grove init'))} to start one, or ${ctlStep('grove join')} with an invite`,
+    ),
   ],
   seq: null,
   published_at: null,

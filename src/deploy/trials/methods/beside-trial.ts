@@ -35,15 +35,8 @@ import { wantedMembers } from './plan-trial.ts';
 import { trialNotes } from './steps.ts';
 import { displacedTrial, unbegunTrial } from './trial-members.ts';
 
-type PublishResult = Result<Published, Refusal>;
-
 /** `planned` may unset places that only a trial has. */
-export async function publishBesideTrial(
-  call: DeployCaller,
-  current: Payload,
-  planned: PlannedEdit,
-  given: SettingsOptions,
-): Promise<PublishResult> {
+export const publishBesideTrial: typeof publishSettings = async (call, current, planned, given) => {
   const { trial } = current;
   if (trial === undefined) return publishSettings(call, current, planned, given);
   const guess = refuseGuesses(call, planned.edit);
@@ -66,7 +59,7 @@ export async function publishBesideTrial(
     return published.ok ? { ok: true, value: withLeftOut(published.value, current, onHold, []) } : published;
   }
   return publishBesideRunning(call, current, trial, instead, options);
-}
+};
 
 /** `displaced`: the trial behind the running one, which `planned` leaves as it is. */
 async function publishBesideRunning(
@@ -76,7 +69,7 @@ async function publishBesideRunning(
   planned: PlannedEdit,
   given: SettingsOptions,
   displaced?: WaitingTrial,
-): Promise<PublishResult> {
+): Promise<Result<Published, Refusal>> {
   const instead = {
     ...insteadOfTrial(current, trial, planned),
     aborts: trial.id,
@@ -114,8 +107,7 @@ async function publishBesideRunning(
       return { ok: true, value: withLeftOut(withoutAbort(begun.value, trial.id), current, onHold, []) };
     if (!isBlocked(begun.reason)) return begun;
   }
-  if (options.dry_run === true)
-    return previewAfterTrial(call, current, trial, rest, { accept: options.accept });
+  if (options.dry_run === true) return previewAfterTrial(call, current, trial, rest, options);
   const details = { ...published.reason.details, has_tried_values: namesTried };
   return { ok: false, reason: { ...published.reason, details } };
 }
@@ -229,14 +221,9 @@ async function previewAfterTrial(
   current: Payload,
   { id }: Trial,
   rest: PlannedEdit,
-  accepting: Accepting,
+  { accept }: Accepting,
 ): Promise<Result<Published, Refusal>> {
-  const previewed = await publishSettings(
-    call,
-    current,
-    { ...rest, aborts: id },
-    { ...accepting, dry_run: true },
-  );
+  const previewed = await publishSettings(call, current, { ...rest, aborts: id }, { accept, dry_run: true });
   if (!previewed.ok) return previewed;
   return withNotes({ ok: true, value: withoutAbort(previewed.value, id) }, [
     `These changes have to wait until trial ${id} has ended, which \`--wait\` does. With \`--try-on\` they overtake or join a trial that no member has begun.`,

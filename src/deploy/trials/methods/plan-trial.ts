@@ -30,7 +30,6 @@ import {
 import { chooseFirstWave, isOnlyOfHours } from './trial-members.ts';
 
 export interface TryOptions extends ChangeOptions {
-  readonly dry_run?: boolean | undefined;
   readonly try_on?: readonly string[] | number | undefined;
   readonly waves?: readonly WaveRequest[] | undefined;
   readonly bake_secs?: number | undefined;
@@ -123,7 +122,8 @@ export function planTrial(
   const failed = refuseFailed(failuresOfUntried(call, previewed, own, members));
   const needsNobody = members.length === 0 && untested.length === 0;
   if (current.trial !== undefined && change.aborts === undefined) {
-    if (!promotes || !changesNoGroup(change)) return anotherTrial(current.trial);
+    const { groups = [], dropGroups = [] } = change;
+    if (!promotes || groups.length + dropGroups.length > 0) return anotherTrial(current.trial);
     // g[impl trial.watchers]
     if (watched !== undefined) return anotherTrial(current.trial);
     if (needsNobody || wave.unfollowed.length === changed.all.length)
@@ -278,10 +278,6 @@ function refuseFailed(failures: readonly FailedValue[]): Refused | null {
 
 function failureText({ name, digest, trial, reason }: FailedValue): string {
   return `${digest === null ? 'removal' : 'value'} of ${name} failed in trial ${trial}: ${reason}`;
-}
-
-function changesNoGroup({ groups = [], dropGroups = [] }: SettingsChange): boolean {
-  return groups.length + dropGroups.length === 0;
 }
 
 function settled(change: SettingsChange, notes: readonly string[], objections: Objections = []): Settled {

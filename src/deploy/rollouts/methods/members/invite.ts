@@ -126,14 +126,8 @@ export const inviteMethods = {
             });
       if (!outcome.ok) return outcome;
       const invite = await inviteText(call, fingerprint, at);
-      return {
-        ok: true,
-        value: {
-          ...afterRemoval(call, replaced, { keepsToken }, withKeyNotes(call, replaced, outcome.value)),
-          invite,
-          ...signers,
-        },
-      };
+      const value = afterReplacing(call, replaced, keepsToken, outcome.value);
+      return { ok: true, value: { ...value, invite, ...signers } };
     },
   }),
   /** Gives a member another label. */
@@ -162,10 +156,7 @@ export const inviteMethods = {
         ? await guardAndSubmit(call, wanted, options, { answered: counted, objections: [stranding] })
         : await change(call, wanted, options, counted, [], [stranding]);
       return outcome.ok
-        ? {
-            ok: true,
-            value: afterRemoval(call, replaced, { keepsToken }, withKeyNotes(call, replaced, outcome.value)),
-          }
+        ? { ok: true, value: afterReplacing(call, replaced, keepsToken, outcome.value) }
         : outcome;
     },
   }),
@@ -201,17 +192,20 @@ function holdersOf({ node }: DeployCall, { fp, label }: Member, replace = false)
 }
 
 // g[impl removal.replace]
-/** Adds a note for each replaced member whose key can still lead. */
-function withKeyNotes<Answer extends object>(
-  { node }: DeployCall,
+/** `afterRemoval`, with a note for each replaced member whose key can still lead. */
+function afterReplacing<Answer extends object>(
+  call: DeployCall,
   replaced: readonly Named[],
+  keepsToken: boolean,
   answer: Answer & { readonly notes?: readonly string[] },
-): Answer {
-  const notes = leadingKeys(node)
+) {
+  const notes = leadingKeys(call.node)
     .filter((key) => replaced.some(({ fingerprint }) => fingerprint === key.fingerprint))
     .map(
       ({ fingerprint }) =>
         `the key of the replaced machine can still take the grove: run \`revoke ${fingerprint}\` with --recovery-key FILE, or with --destroyed if the machine is destroyed`,
     );
-  return notes.length === 0 ? answer : { ...answer, notes: [...(answer.notes ?? []), ...notes] };
+  const noted: Answer =
+    notes.length === 0 ? answer : { ...answer, notes: [...(answer.notes ?? []), ...notes] };
+  return afterRemoval(call, replaced, { keepsToken }, noted);
 }

@@ -23,12 +23,7 @@ export async function addToGroup(
   if (!members.ok) return members;
   const name = names.spellGroup(request.group);
   const groups = [{ name, add: members.value, remove: [] }];
-  const published = await publishSettings(
-    call,
-    current.value,
-    { edit: { groups }, secretValues: [] },
-    request,
-  );
+  const published = await publishSettings(call, current.value, plain({ groups }), request);
   return withNotes(published, misspeltGroupNotes(current.value, name));
 }
 
@@ -53,14 +48,14 @@ export async function removeFromGroup(
   if (!leaving.ok) return leaving;
   const name = group.value;
   if (request.members === undefined)
-    return publishSettings(call, current.value, { edit: { dropGroups: [name] }, secretValues: [] }, request);
+    return publishSettings(call, current.value, plain({ dropGroups: [name] }), request);
   if (!isLeftEmpty(withAllTried(current.value), name, new Set(leaving.value))) {
     const groups = [{ name, add: [], remove: leaving.value }];
-    return publishSettings(call, current.value, { edit: { groups }, secretValues: [] }, request);
+    return publishSettings(call, current.value, plain({ groups }), request);
   }
   // A member that joins the group while this change waits must not lose it.
   const options = { ...request, expect_seq: request.expect_seq ?? current.value.seq };
-  return publishSettings(call, current.value, { edit: { dropGroups: [name] }, secretValues: [] }, options);
+  return publishSettings(call, current.value, plain({ dropGroups: [name] }), options);
 }
 
 /** One version, so that no member runs with the grove's values in between. Both groups must exist: a slip of the finger makes none. */
@@ -92,8 +87,10 @@ export async function moveBetweenGroups(
     { name: from.value, add: [], remove: moving.value },
     { name: to.value, add: moving.value, remove: [] },
   ];
-  return publishSettings(call, current.value, { edit: { groups }, secretValues: [] }, request);
+  return publishSettings(call, current.value, plain({ groups }), request);
 }
+
+const plain = (edit: SettingsEdit) => ({ edit, secretValues: [] });
 
 /** The group loses its last member, and has no value. */
 function isLeftEmpty(

@@ -2,7 +2,7 @@
 
 import { Names, wantedVersion } from '../../../../operator/index.ts';
 import type { ParsedBy } from '../../../../operator/method.ts';
-import { describePlace, guarded, isSealed, placeOf, refuse } from '../../../../protocol/index.ts';
+import { describePlace, guarded, isSealed, placeOf, refuse, type Value } from '../../../../protocol/index.ts';
 import type { Payload, Refusal, Result, SettingsEdit } from '../../../../protocol/types.ts';
 import type { DeployCaller } from '../../../method.ts';
 import { refuseTried } from '../../../trials/methods/steps.ts';
@@ -28,7 +28,7 @@ export async function renameGroup(
   const [from, to] = [group.value, names.spellGroup(request.name)];
   const tried = refuseTried(current, ({ on }) => on === from);
   if (tried !== null) return tried;
-  const values = valuesOn(current, from);
+  const values = (current.values ?? []).filter(({ on }) => on === from);
   const secrets = values.filter(isSealed);
   const secretValues: string[] = [];
   for (const secret of secrets) {
@@ -47,12 +47,7 @@ export async function renameGroup(
     set: values.flatMap((value) => (isSealed(value) ? [] : [{ ...value, on: to }])),
     secrets: secrets.map(({ name, kind }) => ({ name, kind, on: to })),
   };
-  const objections = [
-    refuseExposed(
-      call,
-      secrets.map((secret) => describePlace(current, secret)),
-    ),
-  ];
+  const objections = [refuseExposed(call, current, secrets)];
   // A member that joins the group while this change waits must not be left behind.
   const options = { ...request, expect_seq: request.expect_seq ?? current.seq };
   const published = await publishSettings(call, current, { edit, secretValues, objections }, options);
@@ -61,14 +56,11 @@ export async function renameGroup(
 }
 
 /** A secret is sealed for its place, so under the new name it counts as a new value, and `status` would stop warning of its former readers. */
-function refuseExposed({ node }: DeployCaller, places: readonly string[]) {
+function refuseExposed({ node }: DeployCaller, current: Payload, renamed: readonly Value[]) {
+  const places = renamed.map((secret) => describePlace(current, secret));
   const status = node.status();
   const advice = status.is_member
     ? status.advice.find(({ secrets = [] }) => secrets.some((place) => places.includes(place)))
     : undefined;
   return advice === undefined ? null : guarded('exposed-secret', { advice: advice.message });
-}
-
-function valuesOn({ values = [] }: Payload, group: string) {
-  return values.filter(({ on }) => on === group);
 }
