@@ -6,6 +6,7 @@
 import { createVerifier } from '../../keys/index.ts';
 import {
   canonicalBytes,
+  getOrInsert,
   memoized,
   signatureDomains,
   signedBytes,
@@ -23,19 +24,14 @@ export function appliedIsVerified(): Check {
 
   function judge(world: World, current: { payload: object; signature: string; leader_key: string | null }) {
     const leaderKey = current.leader_key;
-    const known = verdictsOn(current.payload);
-    const name = `${current.signature} ${current.leader_key}`;
-    const earlier = known.get(name);
-    if (earlier !== undefined) return earlier;
-    const bytes = signedBytes(signatureDomains.payload, canonicalBytes(current.payload as never));
-    const verdict =
-      leaderKey === null || !mayLead(world, current.payload, leaderKey)
-        ? `holds a payload under the key ${current.leader_key}`
-        : verify(current.signature, bytes, leaderKey)
-          ? null
-          : 'holds a payload whose signature is not the leader’s';
-    known.set(name, verdict);
-    return verdict;
+    return getOrInsert(verdictsOn(current.payload), `${current.signature} ${leaderKey}`, () => {
+      const bytes = signedBytes(signatureDomains.payload, canonicalBytes(current.payload as never));
+      if (leaderKey === null || !mayLead(world, current.payload, leaderKey))
+        return `holds a payload under the key ${leaderKey}`;
+      return verify(current.signature, bytes, leaderKey)
+        ? null
+        : 'holds a payload whose signature is not the leader’s';
+    });
   }
 
   return {

@@ -4,6 +4,7 @@ import type { Payload, Place, VersionId } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { addPublished, buildsOn, isRecovery, type Published } from './published-versions.ts';
+import { lists } from './values-by-the-rules.ts';
 
 const name = 'held-change-stays';
 export const namedWithinMs = 60_000;
@@ -199,10 +200,6 @@ function unnamed(
       .map((param) => param.name)
       .filter((param) => !named.some((undone) => namedPlaces(undone).includes(param))),
   ];
-}
-
-function lists({ members }: Payload, fingerprint: string): boolean {
-  return members.some(({ fp }) => fp === fingerprint);
 }
 
 function valueIn(payload: Payload, place: string): string | undefined {

@@ -7,7 +7,7 @@ import type { Payload, Trial, Value } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { isPromotedByHand, trialBookOf, watchSigned } from './trial-book.ts';
-import { textOf, valueByTheRules } from './values-by-the-rules.ts';
+import { lists, textOf, valueByTheRules } from './values-by-the-rules.ts';
 
 const name = 'promoted-after-bake';
 
@@ -57,12 +57,7 @@ export function promotedAfterBake(): Check {
 
 function getsByPromotion(node: SimulatedNode, value: Value, payload: Payload, trial: Trial): boolean {
   const { fingerprint } = node;
-  if (
-    !node.hasApps ||
-    trial.members.includes(fingerprint) ||
-    !payload.members.some(({ fp }) => fp === fingerprint)
-  )
-    return false;
+  if (!node.hasApps || trial.members.includes(fingerprint) || !lists(payload, fingerprint)) return false;
   const follows = node.store.apps.mappings().some(({ groveParam }) => groveParam === value.name);
   return follows && valueByTheRules(payload, fingerprint, value.name)?.on === value.on;
 }

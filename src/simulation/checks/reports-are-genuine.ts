@@ -7,8 +7,6 @@ import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 
-type KnownReports = ReturnType<typeof knownReports>;
-
 const name = 'reports-are-genuine';
 
 export function reportsAreGenuine(): Check {
@@ -18,7 +16,7 @@ export function reportsAreGenuine(): Check {
   let before: {
     readonly leader: SimulatedNode;
     readonly starts: number;
-    readonly known: KnownReports;
+    readonly known: ReturnType<typeof knownReports>;
   } | null = null;
 
   return {
@@ -36,8 +34,7 @@ export function reportsAreGenuine(): Check {
       if (node !== world.leader) return null;
       const known = knownReports(node);
       if (known === before?.known) return null;
-      const isSame = before !== null && before.leader === node && before.starts === node.starts;
-      const earlier = isSame && before !== null ? before.known : null;
+      const earlier = before?.leader === node && before.starts === node.starts ? before.known : null;
       before = { leader: node, starts: node.starts, known };
       if (earlier === null) return null;
       const older = known

@@ -1,5 +1,6 @@
 /** A node trusts, for gossip, exactly the members of the payload in force. */
 import type { SupervisorContext as Context } from '../../../machines/supervisor/supervisor-context.ts';
+import { memoized } from '../../protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 
@@ -19,17 +20,11 @@ export function trustIsMembership(): Check {
       const members = trustedBy(state, context);
       const changes = process.transport.trustChanges;
       const before = looked.get(node.number);
-      if (
-        before?.members === members &&
-        before.changes === changes &&
-        before.starts === node.starts &&
-        before.state === state
-      )
-        return null;
-      looked.set(node.number, { members, changes, starts: node.starts, state });
-      // A payload that changes a param lists whom the one before listed.
       const isAsBefore =
         before?.changes === changes && before.starts === node.starts && before.state === state;
+      if (isAsBefore && before.members === members) return null;
+      looked.set(node.number, { members, changes, starts: node.starts, state });
+      // A payload that changes a param lists whom the one before listed.
       return isAsBefore && isSameList(before.members, members) ? null : compare(world, node, members);
     },
   };
@@ -44,7 +39,6 @@ function trustedBy(state: string, { membership, revoked, formerMembers }: Contex
 }
 
 function isSameList(some: readonly string[], others: readonly string[]): boolean {
-  if (some === others) return true;
   return some.length === others.length && some.every((fingerprint, index) => fingerprint === others[index]);
 }
 
@@ -55,13 +49,12 @@ function lifeOf(node: SimulatedNode): string {
 }
 
 /** Most nodes share one list of members. */
-const sets = new WeakMap<readonly string[], ReadonlySet<string>>();
+const setOf = memoized((members: readonly string[]) => new Set(members));
 
 function compare(world: World, node: SimulatedNode, members: readonly string[]): string | null {
   const { process } = node;
   if (process === null) return null;
-  const listed = sets.get(members) ?? new Set(members);
-  sets.set(members, listed);
+  const listed = setOf(members);
   for (const other of world.nodes) {
     const trusts = process.transport.trusts(other.fingerprint);
     if (trusts && !listed.has(other.fingerprint) && !world.formerMembersMayAsk(node, other))

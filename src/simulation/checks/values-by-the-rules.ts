@@ -2,7 +2,7 @@
  * The values of a member, derived from the written rules alone. The checks do not use the product's function, because a mistake in it
  * would then be on both sides.
  */
-import { isSealed, openValue, payloadView } from '../../protocol/index.ts';
+import { isSealed, memoized, openValue, payloadView } from '../../protocol/index.ts';
 import type { Payload, Place, Value, VersionId } from '../../protocol/types.ts';
 import { SimulatedSecrets } from '../world/simulated-hooks.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
@@ -21,6 +21,10 @@ export function valueByTheRules(payload: Payload, fingerprint: string, name: str
   return undefined;
 }
 
+export function lists({ members }: Payload, fingerprint: string): boolean {
+  return members.some(({ fp }) => fp === fingerprint);
+}
+
 /** Plain and secret, without those of the trial. */
 export function valuesOnLevels({ params, secrets, values = [] }: Payload): readonly Value[] {
   return [...params, ...secrets.filter((entry) => 'value' in entry), ...values];
@@ -34,13 +38,12 @@ export function textByTheRules(node: SimulatedNode, name: string): string | null
 }
 
 /** By node and sealed value, because opening is slow. */
-const opened = new WeakMap<SimulatedNode, Map<string, string>>();
+const openedBy = memoized((_node: SimulatedNode) => new Map<string, string>());
 
 /** Undefined for a secret that this node cannot open. */
 export function textOf(node: SimulatedNode, payload: Payload, value: Value): string | undefined {
   if (!isSealed(value)) return value.value;
-  const texts = opened.get(node) ?? new Map<string, string>();
-  opened.set(node, texts);
+  const texts = openedBy(node);
   if (!texts.has(value.value)) {
     const text = openValue(payload, value, node.signer);
     if (text.ok) texts.set(value.value, text.value);

@@ -9,6 +9,7 @@ import { serviceApp } from '../plan/service-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, Finding, World } from '../world/world.ts';
 import {
+  lists,
   payloadOnDisk,
   textByTheRules,
   textOf,
@@ -29,7 +30,7 @@ export function valuesFollowLevels(): Check {
       const before = held.get(node);
       held.set(node, payload);
       const isRemoval = before?.seq === payload.seq - 1 && before.leader_fp === payload.leader_fp;
-      const last = [payload, ...(isRemoval ? [before] : [])].find((one) => lists(one, node));
+      const last = [payload, ...(isRemoval ? [before] : [])].find((one) => lists(one, node.fingerprint));
       const stray = last === undefined ? undefined : firstStrayRow(node, last);
       if (stray !== undefined)
         world.violate(name, node, `stores another value of ${stray} than its own in version ${payload.seq}`);
@@ -57,7 +58,11 @@ function firstStrayRow({ store, fingerprint }: SimulatedNode, payload: Payload):
 export function valuesBehind(world: World): readonly Finding[] {
   return world.honest.flatMap((node) => {
     const payload = node.hasApps && node.process !== null ? payloadOnDisk(node) : null;
-    if (payload === null || !lists(payload, node) || node.onDisk?.hash !== world.leader.onDisk?.hash)
+    if (
+      payload === null ||
+      !lists(payload, node.fingerprint) ||
+      node.onDisk?.hash !== world.leader.onDisk?.hash
+    )
       return [];
     // `service-runs-what-worked` checks the service app.
     const follows = node.store.apps.mappings().filter(({ app }) => app !== serviceApp);
@@ -87,8 +92,4 @@ function isWithheld(leader: SimulatedNode, node: SimulatedNode, payload: Payload
     .replacedPayloads()
     .flatMap(({ undone }) => (undone === null ? [] : allReturnedReaders(undone, payload, secret)))
     .some(({ members }) => members.some(({ fp }) => fp === node.fingerprint));
-}
-
-function lists({ members }: Payload, { fingerprint }: SimulatedNode): boolean {
-  return members.some(({ fp }) => fp === fingerprint);
 }

@@ -1,5 +1,6 @@
 /** Actions of a plan with which another machine takes the place of a hub. */
 import * as z from 'zod';
+import { pinOf } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import type { InstructionOf } from './instruction-of.ts';
 
@@ -35,14 +36,8 @@ export function carryOutOnHub(world: World, instruction: HubInstruction): void {
     actor,
     targets: [{ address, fingerprint }],
   });
-  const pin = {
-    leaderFingerprint: leader.fingerprint,
-    leaderKey: leader.signer.publicKey,
-    groveId,
-    acceptRollback: false,
-  };
   node.process?.system.ask(
-    { type: 'join', ...towards(leader), pin, leaderDials: true },
+    { type: 'join', ...towards(leader), pin: pinOf(leader.signer, groveId), leaderDials: true },
     node.answered(requestId, instruction.do),
   );
   leader.process?.system.ask(

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { foundingWork, joinInstead } from '../../../actors/index.ts';
 import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../protocol/index.ts';
-import type { SimulatedNode } from '../world/simulated-node.ts';
+import { pinOf, type SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import type { InstructionOf } from './instruction-of.ts';
 
@@ -38,15 +38,11 @@ export function carryOutRescue(world: World, instruction: RescueInstruction): vo
     case 'join-instead': {
       const { leader } = world;
       if (node === leader && instruction.fails !== true) return;
-      const signer = instruction.fails === true ? world.recovery : leader.signer;
       const recoveryKey = leader.context?.membership?.succession?.recoveryKey ?? null;
-      const pin = {
-        leaderFingerprint: signer.fingerprint,
-        leaderKey: signer.publicKey,
-        groveId: instruction.fails === true ? null : world.groveId,
-        acceptRollback: false,
-        ...(recoveryKey === null || instruction.fails === true ? {} : { recoveryKey }),
-      };
+      const pin =
+        instruction.fails === true
+          ? pinOf(world.recovery, null)
+          : { ...pinOf(leader.signer, world.groveId), ...(recoveryKey !== null && { recoveryKey }) };
       const through = node === leader ? world.node((node.number + 1) % world.nodes.length) : leader;
       const targets = [{ address: through.address, fingerprint: through.fingerprint }];
       const answer = node.answered(requestId, instruction.do);

@@ -1,5 +1,7 @@
 /** The input and result of one run in a worker thread, as plain data. */
 import type { Plan, StandardFaults } from '../plan/index.ts';
+import type { Shrunk } from '../plan/shrink.ts';
+import type { Window } from '../report/mermaid.ts';
 import type { RunResult } from '../report/result.ts';
 
 export interface Job {
@@ -25,14 +27,11 @@ export interface JobFiles {
   readonly states: boolean;
   readonly mermaid: string | null;
   /** Of the Mermaid diagram, milliseconds since the world began; null for what follows the first publish. */
-  readonly window: { readonly from: number; readonly to: number } | null;
+  readonly window: Window | null;
   readonly plot: string | null;
 }
 
-export interface Failure {
-  readonly nodes: number;
-  readonly plan: Plan;
-  readonly runs: number;
+export interface Failure extends Shrunk {
   /** The command that plays the plan again, once it is saved as `FILE`. */
   readonly command: string;
   /** The last lines before the violation. */

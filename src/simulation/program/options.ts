@@ -120,7 +120,9 @@ export function simulationCommand(): Command {
       'play the actions of a JSON file, as a failing run prints them, after one publish of its own',
       planFile,
     )
-    .option('--growth [sizes]', `compare sizes, by default ${growthDefault.join(',')}`, sizes)
+    .option('--growth [sizes]', `compare sizes, by default ${growthDefault.join(',')}`, (text) =>
+      text.split(',').map(whole(1, nodesMax)),
+    )
     .option('--trace <file>', 'write what happened, as JSON lines', newFile)
     .option('--states', 'record changes of state in the trace as well')
     .option('--mermaid <file>', 'write a sequence diagram', newFile)
@@ -163,25 +165,19 @@ Examples:
 }
 
 function toOptions(raw: RawOptions): SimOptions {
-  const files: JobFiles = {
-    trace: raw.trace ?? null,
-    states: raw.states ?? false,
-    mermaid: raw.mermaid ?? null,
-    window: raw.window ?? null,
-    plot: raw.plot ?? null,
-  };
+  const { trace = null, states = false, mermaid = null, window = null, plot = null } = raw;
+  const files: JobFiles = { trace, states, mermaid, window, plot };
   const growth = raw.growth === undefined ? [] : raw.growth === true ? growthDefault : raw.growth;
   const inspect = raw.inspect === undefined ? null : raw.inspect === true ? inspectDefault : raw.inspect;
-  const writesOne =
-    files.trace !== null || files.mermaid !== null || (files.plot !== null && growth.length === 0);
+  const writesOne = trace !== null || mermaid !== null || (plot !== null && growth.length === 0);
   const everyScenario = raw.scenario === 'all';
-  const writesOfMany = writesOne && (raw.seeds > 1 || everyScenario || growth.length > 0);
-  if (writesOfMany)
+  const isOfMany = raw.seeds > 1 || everyScenario || growth.length > 0;
+  if (writesOne && isOfMany)
     throw new UsageError(
       '--trace, --mermaid and --plot are of one run: leave --seeds, --growth and --scenario all out',
       false,
     );
-  if (inspect !== null && (raw.seeds > 1 || growth.length > 0 || everyScenario))
+  if (inspect !== null && isOfMany)
     throw new UsageError('--inspect shows one run: leave --seeds, --growth and --scenario all out', false);
   return {
     job: {
@@ -233,10 +229,6 @@ function scenarioName(text: string): string {
 function addressOf(text: string): string {
   if (parseAddress(text, 0)?.kind === 'loopback') return text;
   throw new InvalidArgumentError(`It is an address of this machine, such as 127.0.0.1:7893.`);
-}
-
-function sizes(text: string): number[] {
-  return text.split(',').map(whole(1, nodesMax));
 }
 
 function windowOf(text: string): { from: number; to: number } {

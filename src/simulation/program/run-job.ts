@@ -40,9 +40,11 @@ export function runJob(job: Job, tell: (progress: JobProgress) => void): JobDone
   return { kind: 'done', result, failure };
 }
 
-type Watch = Pick<PlayOptions, 'keepsTrace' | 'progress'>;
-
-function playJob(job: Job, watch: Watch, smaller: { nodes?: number; plan?: Plan } = {}): Played {
+function playJob(
+  job: Job,
+  watch: Pick<PlayOptions, 'keepsTrace' | 'progress'>,
+  smaller: { nodes?: number; plan?: Plan } = {},
+): Played {
   const { seed } = job;
   const prepare: PlayOptions['prepare'] = (world) => {
     if (job.files.states) world.inspector = watchStates(world);

@@ -67,9 +67,8 @@ export function resultOf(
   run: { readonly scenario: string | null; readonly wallMs: number; readonly rssBytes: number },
 ): RunResult {
   const { world, violations, hash, settledAt } = played;
-  const all = world.spreads.all.map((spread) => ({ spread, times: spreadTimes(spread) }));
-  const settling = all.filter(({ spread }) => spread.publishedAt < settledAt).map(({ times }) => times);
-  const publishes = all.filter(({ spread }) => spread.publishedAt >= settledAt).map(({ times }) => times);
+  const settling = world.spreads.all.filter(({ publishedAt }) => publishedAt < settledAt).map(spreadTimes);
+  const publishes = world.spreads.all.filter(({ publishedAt }) => publishedAt >= settledAt).map(spreadTimes);
   return {
     nodes: world.nodes.length,
     seed: world.seed,
@@ -95,10 +94,8 @@ export function resultOf(
 function summarise({ world, traffic }: Played, publishes: readonly SpreadTimes[]): Summary {
   const nodes = world.nodes.length;
   const { latencyMs } = world.network.conditions;
-  const times = publishes.flatMap(({ all_ms }) => (all_ms === null ? [] : [all_ms])).sort((a, b) => a - b);
-  const reported = publishes
-    .flatMap(({ reported_ms }) => (reported_ms === null ? [] : [reported_ms]))
-    .sort((a, b) => a - b);
+  const times = publishes.flatMap(({ all_ms }) => all_ms ?? []).sort((a, b) => a - b);
+  const reported = publishes.flatMap(({ reported_ms }) => reported_ms ?? []).sort((a, b) => a - b);
   const median = times[Math.floor(times.length / 2)] ?? null;
   const most = times.at(-1) ?? null;
   const copies = mean(publishes.map(({ copies_per_node }) => copies_per_node));

@@ -5,16 +5,7 @@ import type { TraceRecord } from '../world/trace.ts';
 
 const traceFormat = 'grove-trace/1';
 
-interface TraceHead {
-  readonly format: typeof traceFormat;
-  readonly nodes: number;
-  readonly seed: number;
-  readonly scenario: string | null;
-  readonly trace_hash: string;
-  readonly records: number;
-  /** Number of older records that the trace dropped. */
-  readonly dropped: number;
-}
+type TraceHead = ReturnType<typeof traceHeadOf>;
 
 /** Number of records joined into one write. The text of a whole long trace exceeds V8's string limit. */
 const chunk = 10_000;
@@ -33,7 +24,7 @@ export function* traceParts(head: TraceHead, records: readonly TraceRecord[]): G
       .join('');
 }
 
-export function traceHeadOf({ world, hash }: Played, scenario: string | null): TraceHead {
+export function traceHeadOf({ world, hash }: Played, scenario: string | null) {
   const { nodes, seed, trace } = world;
   return {
     format: traceFormat,
@@ -42,6 +33,7 @@ export function traceHeadOf({ world, hash }: Played, scenario: string | null): T
     scenario,
     trace_hash: hash,
     records: trace.records.length,
+    /** Number of older records that the trace dropped. */
     dropped: trace.dropped,
   };
 }

@@ -30,7 +30,6 @@ export const localApps: readonly Scenario[] = [
     about:
       'Apps follow a param through publishes, restarts and its end, while another param of theirs is their operator’s.',
     nodes: 6,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: [
         ...boundApps(nodes),
@@ -62,7 +61,6 @@ export const localApps: readonly Scenario[] = [
     about:
       'Operators map a param that the grove does not have, and again when it has; one of them is cut off meanwhile.',
     nodes: 4,
-    nodesMin: 2,
     write: (random, nodes) => {
       const hail = (node: number) => ({ do: 'map', node, app, param: 'greeting', to: 'hail' }) as const;
       const cutOff = 1 + random.below(nodes - 1);
@@ -87,7 +85,6 @@ export const localApps: readonly Scenario[] = [
     name: 'apps-slow-command',
     about: 'Five publishes come while the command of an app still runs for the first of them.',
     nodes: 4,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: [
         ...boundApps(nodes),
@@ -100,7 +97,6 @@ export const localApps: readonly Scenario[] = [
     name: 'apps-failing-command',
     about: 'Commands of apps fail a few times or hang, while publishes go on that are the affair of others.',
     nodes: 6,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: [
         ...boundApps(nodes),

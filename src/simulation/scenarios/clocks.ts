@@ -11,7 +11,6 @@ export const wrongClocks: readonly Scenario[] = [
     about:
       'Each clock is ten minutes fast, ten minutes slow or right, and some are set while the leader publishes.',
     nodes: 9,
-    nodesMin: 2,
     write: (random, nodes) => {
       const skew = () => random.pick([-skewMs, 0, skewMs]);
       const set = (node: number): Action[] => at(0, { do: 'clock', node, skewMs: skew() });
@@ -31,7 +30,6 @@ export const wrongClocks: readonly Scenario[] = [
     about:
       'The leader’s clock is ten minutes fast for three minutes of publishing; a member restarts meanwhile.',
     nodes: 7,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: [
         ...at(0, { do: 'clock', node: 0, skewMs }),
@@ -46,7 +44,6 @@ export const wrongClocks: readonly Scenario[] = [
     name: 'leader-clock-behind',
     about: 'The leader’s clock is ten minutes slow: what it publishes looks old, and is taken.',
     nodes: 7,
-    nodesMin: 2,
     write: () => ({
       plan: [...at(0, { do: 'clock', node: 0, skewMs: -skewMs }), ...publishes(second, 4, 10 * second)],
     }),

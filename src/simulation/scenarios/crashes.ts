@@ -38,7 +38,6 @@ export const crashes: readonly Scenario[] = [
     about:
       'The leader dies while it signs, before and after it stores, and after some lines, and starts again each time.',
     nodes: 7,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: deathsFrom('signing', random, nodes).flatMap((death, index): Action[] => {
         const from = index * gapMs;
@@ -55,7 +54,6 @@ export const crashes: readonly Scenario[] = [
     about:
       'Followers die while they verify, before and after they store, and after some lines of passing it on.',
     nodes: 9,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: deathsFrom('verifying', random, nodes).flatMap((death, index): Action[] => {
         const from = index * 15 * second;
@@ -73,7 +71,6 @@ export const crashes: readonly Scenario[] = [
     about:
       'Members die before and after they store what their apps take, while a command runs, and before and after they store how it ended.',
     nodes: 6,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: [
         ...publishes(0, 1, second, 'the first'),

@@ -7,7 +7,6 @@ export const fullDisks: Scenario = {
   name: 'full-disks',
   about: 'Some disks are full for a while, the leader’s too, and some of these nodes restart meanwhile.',
   nodes: 9,
-  nodesMin: 2,
   write: (random, nodes) => {
     const full = random.sample(everybody(nodes), Math.ceil(nodes / 2));
     return {
@@ -33,7 +32,6 @@ export const slowDisks: Scenario = {
   about:
     'Each disk takes another time for a commit, up to three seconds, while the leader publishes every second.',
   nodes: 9,
-  nodesMin: 2,
   write: (random, nodes) => ({
     plan: [
       ...everybody(nodes).flatMap((node) =>

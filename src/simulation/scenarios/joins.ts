@@ -9,7 +9,6 @@ export const joinThroughEveryMember: Scenario = {
   name: 'join-through-every-member',
   about: 'Newcomers are invited one after the other, and each joins at once, through a member of its own.',
   nodes: 10,
-  nodesMin: 2,
   write: (_random, nodes) => {
     const members = Math.ceil(nodes / 2);
     const newcomers = everybody(nodes).slice(members);

@@ -199,7 +199,6 @@ const groveOfTwo: Scenario = {
   name: 'grove-of-two',
   about: 'Of two members one takes over, and the leader returns.',
   nodes: 2,
-  nodesMin: 2,
   write: (random) => ({
     plan: [
       ...at(0, { do: 'standby', node: 1 }),

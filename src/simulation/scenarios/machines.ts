@@ -36,7 +36,6 @@ export const modelledMachines: Scenario = {
   about:
     "A service's unit, packages and files are changed, tried and taken back, while restarts hang and the power fails: for thousands of seeds.",
   nodes: 2,
-  nodesMin: 2,
   write: (random, nodes) => {
     const node = nodes - 1;
     let good = firstShop(random.chance(0.5));
@@ -66,7 +65,6 @@ export const laterValues: Scenario = {
   about:
     'A wrong release or value stays published, and good values follow it, while restarts hang and the power fails.',
   nodes: 2,
-  nodesMin: 2,
   write: (random, nodes) => {
     const node = nodes - 1;
     const good = firstShop(random.chance(0.5));

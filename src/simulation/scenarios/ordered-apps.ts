@@ -11,7 +11,6 @@ export const orderedApps: Scenario = {
   name: 'apps-order',
   about: 'Three apps in a row take good and bad values, while machines die in a change.',
   nodes: 4,
-  nodesMin: 2,
   write: (random, nodes) => {
     const plan = at(0, { do: 'publish', name: 'greeting', value: 'first' });
     for (let node = 1; node < nodes; node += 1) {

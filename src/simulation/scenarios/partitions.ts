@@ -47,10 +47,9 @@ const cuts: readonly Cut[] = [
   },
 ];
 
-export const singleCuts: readonly Scenario[] = cuts.map(({ cut, nodes = 10, nodesMin = 2, ...named }) => ({
+export const singleCuts: readonly Scenario[] = cuts.map(({ cut, nodes = 10, ...named }) => ({
   ...named,
   nodes,
-  nodesMin,
   write: (random, count) => ({ plan: during(cut(random, count), random) }),
 }));
 
@@ -71,7 +70,6 @@ export const partitionFlapping: Scenario = {
   name: 'partition-flapping',
   about: 'A cut comes and goes, each time along another line, for seconds or for a minute.',
   nodes: 12,
-  nodesMin: 2,
   write: (random, nodes) => {
     const plan: Action[] = publishes(0, 20, 6 * second);
     let time = second;

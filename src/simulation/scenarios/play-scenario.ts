@@ -2,7 +2,7 @@
 import { type Plan, type Played, type PlayOptions, play } from '../plan/index.ts';
 import { SeededRandom } from '../world/seeded-random.ts';
 import type { Violation } from '../world/world.ts';
-import type { ExpectedFailure, Scenario, Script } from './scenario.ts';
+import { type ExpectedFailure, nodesMinDefault, type Scenario, type Script } from './scenario.ts';
 
 interface ScenarioOptions extends Omit<PlayOptions, 'plan' | 'nodes'> {
   /** Default: the scenario's own number of nodes. */
@@ -13,13 +13,13 @@ interface ScenarioOptions extends Omit<PlayOptions, 'plan' | 'nodes'> {
 
 /** The scenario's choices for this seed and size. */
 export function scriptOf(scenario: Scenario, seed: number, nodes: number = scenario.nodes): Script {
-  const count = Math.max(nodes, scenario.nodesMin);
+  const count = Math.max(nodes, scenario.nodesMin ?? nodesMinDefault);
   return scenario.write(new SeededRandom(seed, `scenario ${scenario.name}`), count);
 }
 
 /** Removes the expected violations from the result, and adds one for each expected violation that did not occur. */
 export function playScenario(scenario: Scenario, options: ScenarioOptions): Played {
-  const nodes = Math.max(options.nodes ?? scenario.nodes, scenario.nodesMin);
+  const nodes = Math.max(options.nodes ?? scenario.nodes, scenario.nodesMin ?? nodesMinDefault);
   const { mustFail = [], mustBeIn = [], ...script } = scriptOf(scenario, options.seed, nodes);
   const played = play({ ...script, ...options, plan: options.plan ?? script.plan, nodes });
   return { ...played, violations: [...judge(played, mustFail), ...missing(played, mustBeIn)] };

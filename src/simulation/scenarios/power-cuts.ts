@@ -20,7 +20,6 @@ export const powerCuts: readonly Scenario[] = [
     about:
       'All nodes lose power at one moment, just after a publish, and start again at moments of their own.',
     nodes: 12,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: [
         ...publishes(0, 3, 2 * second),
@@ -37,7 +36,6 @@ export const powerCuts: readonly Scenario[] = [
     about:
       'The leader and half of the members lose power at once while it publishes, three times, and it goes on publishing as soon as it is back.',
     nodes: 9,
-    nodesMin: 2,
     write: (random, nodes) => ({
       plan: [0, 1, 2].flatMap((round) => {
         const from = round * minute;

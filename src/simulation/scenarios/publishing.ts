@@ -6,7 +6,6 @@ export const publishStorm: Scenario = {
   name: 'publish-storm',
   about: 'The leader publishes a hundred times, faster than versions cross the grove.',
   nodes: 15,
-  nodesMin: 2,
   write: (random) => ({
     fillerBytes: random.pick([0, 6_000, 30_000]),
     plan: publishes(0, 100, random.pick([1, 20, 150])),
@@ -18,7 +17,6 @@ export const starvedLinks: Scenario = {
   name: 'starved-links',
   about: 'Every node can send 64 kbit a second only, and a version has forty thousand bytes.',
   nodes: 10,
-  nodesMin: 2,
   write: (random) => ({
     fillerBytes: 40_000,
     plan: [

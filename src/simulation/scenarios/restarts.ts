@@ -7,7 +7,6 @@ export const rollingRestarts: Scenario = {
   name: 'rolling-restarts',
   about: 'One node after the other is stopped and started again, the leader too, while the leader publishes.',
   nodes: 10,
-  nodesMin: 2,
   write: (random, nodes) => ({
     plan: [
       ...random.sample(everybody(nodes), nodes).flatMap((node, index): Action[] => {
@@ -25,7 +24,6 @@ export const leaderAwayForAWeek: Scenario = {
   about:
     'The leader is switched off for seven days, members restart meanwhile, and it publishes when it is back.',
   nodes: 5,
-  nodesMin: 2,
   write: (random, nodes) => {
     const back = 7 * 24 * hour;
     const restarts = followers(nodes).flatMap((node): Action[] => {
@@ -49,6 +47,5 @@ export const coldStart: Scenario = {
   name: 'cold-start',
   about: 'Every node starts at once, and the leader publishes three times.',
   nodes: 12,
-  nodesMin: 2,
   write: () => ({ plan: publishes(0, 3, 5 * second) }),
 };

@@ -9,7 +9,6 @@ export const restoredApps: Scenario = {
   about:
     'Members are restored from an old backup while the newest value is good, wrong or refused. Every other app has a window.',
   nodes: 4,
-  nodesMin: 2,
   write: (random, nodes) => {
     const publish = (time: number, name: string, value: string) => at(time, { do: 'publish', name, value });
     const plan = [...publish(0, 'greeting', 'first'), ...publish(0, window, 'always')];

@@ -4,9 +4,8 @@ import { storeDamages } from '../world/damaged-store.ts';
 import { worldBeganAt } from '../world/node-clock.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
-import { at, second } from './steps.ts';
+import { at, minute, second } from './steps.ts';
 
-const minute = 60 * second;
 const minutes = 30;
 const [app, window] = ['web', 'quiet-hours'];
 const faults = ['clock', 'restart', 'healing', 'power-cut', 'restore', 'missed-restart'] as const;
@@ -16,7 +15,6 @@ export const maintenanceWindows: Scenario = {
   about:
     'Values, trials and restarts meet maintenance windows, while the hours change, clocks are set, the power fails, and members are restored or heal.',
   nodes: 4,
-  nodesMin: 2,
   write: (random, nodes) => {
     const someTime = () => random.between(minute, minutes * minute);
     const plan = at(
