@@ -24,8 +24,11 @@ export function CreateAppDialog() {
         method="/apps/create"
         params={() => ({
           app: app.trim(),
-          params: wordsOf(names).map((name) => ({ name, kind: 'text' })),
-          ...(command.trim() === '' ? {} : { on_change: { command: linesOf(command) } }),
+          params: names
+            .split(/[\s,]+/)
+            .filter(Boolean)
+            .map((name) => ({ name, kind: 'text' })),
+          ...(command.trim() === '' ? {} : { on_change: { command: command.split('\n').filter(Boolean) } }),
         })}
         submit="Create"
         cancel={() => draft.close()}
@@ -63,12 +66,7 @@ export function CreateAppDialog() {
   );
 }
 
-interface SetAppParamDialogProps {
-  readonly app: string;
-  readonly param: AppParamShown;
-}
-
-export function SetAppParamDialog({ app, param }: SetAppParamDialogProps) {
+export function SetAppParamDialog({ app, param }: { readonly app: string; readonly param: AppParamShown }) {
   const { name, isSecret } = param;
   const begin = param.value ?? '';
   const [value, setValue] = useState(begin);
@@ -123,12 +121,4 @@ export function RemoveAppDialog({ app }: { readonly app: App }) {
       </p>
     </ChangeDialog>
   );
-}
-
-function wordsOf(text: string): readonly string[] {
-  return text.split(/[\s,]+/).filter((word) => word !== '');
-}
-
-function linesOf(text: string): readonly string[] {
-  return text.split('\n').filter((line) => line !== '');
 }

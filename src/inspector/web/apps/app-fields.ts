@@ -2,8 +2,9 @@
 
 import { shownStep } from '../../../deploy/apps/rules/index.ts';
 import type { App, ShownApp } from '../data/node.ts';
+import type { Verdict } from '../data/plain-words.ts';
 
-const states: { readonly [State in App['state']]: { readonly word: string; readonly tone: string } } = {
+const states: { readonly [State in App['state']]: Verdict } = {
   'not-installed': { word: 'not installed', tone: 'quiet' },
   installing: { word: 'installing', tone: 'busy' },
   idle: { word: 'ready', tone: 'good' },
@@ -20,7 +21,7 @@ const states: { readonly [State in App['state']]: { readonly word: string; reado
 export function appState(
   { state }: Pick<App, 'state'>,
   details: Pick<ShownApp, 'fetch_progress'> | null,
-): { readonly word: string; readonly tone: string } {
+): Verdict {
   if (state !== 'waiting' || details === null) return states[state];
   return details.fetch_progress === undefined
     ? { word: 'waits for its window', tone: 'quiet' }

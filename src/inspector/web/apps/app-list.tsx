@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { fetchText } from '../../../protocol/index.ts';
 import type { MethodName, RequestOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
-import { type App, appsQuery, can, refresh, refusesValue, type ShownApp } from '../data/node.ts';
+import { type App, appsQuery, can, refresh, refusesValue, type ShownApp, shownApp } from '../data/node.ts';
 import { request } from '../data/request.ts';
 import { isFound } from '../grove/find.tsx';
 import { Icon } from '../parts/icon.tsx';
@@ -18,7 +18,6 @@ import { Ago } from '../parts/time.tsx';
 import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './app-dialogs.tsx';
 import { type AppParamShown, type AppRun, appParams, appRuns, appState } from './app-fields.ts';
 import { ChangeAppDialog } from './definition-dialogs.tsx';
-import { shownApp } from './shown-app.ts';
 
 export function AppList() {
   const list = appsQuery.value.value;

@@ -1,13 +1,12 @@
 /** The dialogs for letting an app param follow a param, and for ending that. */
 
 import { useState } from 'preact/hooks';
-import { appsQuery, type Mapping } from '../data/node.ts';
+import { appsQuery, type Mapping, shownApp } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { isSecret } from '../params/typed-value.ts';
 import { valuesQuery } from '../params/values.ts';
 import { Field } from '../parts/field.tsx';
 import { appParams } from './app-fields.ts';
-import { shownApp } from './shown-app.ts';
 
 export function MapDialog() {
   const names = (appsQuery.value.value ?? []).map(({ app }) => app);

@@ -6,8 +6,8 @@ import { about, members, nameOf } from '../data/node.ts';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { Section } from '../parts/section.tsx';
 import { clockText } from '../parts/time.tsx';
-import { delaysOf, delayWords, type PublishDelays } from './delays.ts';
-import { Plot } from './plot.tsx';
+import { delaysOf, delayWords } from './delays.ts';
+import { Plot, type PlotProps } from './plot.tsx';
 
 const rowsShown = 12;
 
@@ -38,21 +38,14 @@ export function ConvergenceView() {
       </Section>
       {list.length > 0 && (
         <Section title="The newest publishes" id="publishes">
-          <DelayTable list={list.slice(-rowsShown).reverse()} nodes={nodes} />
+          <DelayTable list={list.slice(-rowsShown).reverse()} nodes={nodes} own={own} />
         </Section>
       )}
     </div>
   );
 }
 
-function DelayTable({
-  list,
-  nodes,
-}: {
-  readonly list: readonly PublishDelays[];
-  readonly nodes: readonly string[];
-}) {
-  const own = about.value?.fingerprint;
+function DelayTable({ list, nodes, own }: PlotProps) {
   return (
     <ScrollBox class="scroll-x" label="Delays of each node">
       <table class="rows delays-table">

@@ -6,7 +6,7 @@ import { theme } from '../app/theme.ts';
 import { nameOf } from '../data/node.ts';
 import { delayWords, type PublishDelays } from './delays.ts';
 
-interface PlotProps {
+export interface PlotProps {
   readonly list: readonly PublishDelays[];
   readonly nodes: readonly string[];
   readonly own: string;
@@ -81,12 +81,7 @@ function optionsOf(names: readonly string[], parent: HTMLElement): uPlot.Options
   const color = (name: string): string => resolve(style.getPropertyValue(name).trim(), parent);
   const font = '12px "Atkinson Hyperlegible Next Variable"';
   const grid = { stroke: color('--line'), width: 1 };
-  const axis = {
-    stroke: color('--ink-soft'),
-    grid,
-    ticks: grid,
-    font,
-  };
+  const axis = { stroke: color('--ink-soft'), grid, ticks: grid, font };
   return {
     width: parent.clientWidth,
     height,

@@ -1,18 +1,17 @@
 /** The times at which peers reached each version, as this node saw them. */
 import { signal } from '@preact/signals';
-import { convergencePublishesMax, type FeedFrame, type Publish, type ReachedMark } from '../../contract.ts';
+import { convergencePublishesMax, type Publish, type ReachedMark } from '../../contract.ts';
 import { subscribe } from './feed.ts';
 
 /** Oldest first. */
 export const publishes = signal<readonly Publish[]>([]);
 
 export function followConvergence(ownFingerprint: string): () => void {
-  return subscribe('convergence', (frame) => takeFrame(frame, ownFingerprint));
-}
-
-function takeFrame(frame: FeedFrame, own: string): void {
-  if (frame.type === 'convergence') publishes.value = frame.publishes;
-  else if (frame.type === 'reached') publishes.value = withMarks(publishes.value, frame.marks, own);
+  return subscribe('convergence', (frame) => {
+    if (frame.type === 'convergence') publishes.value = frame.publishes;
+    else if (frame.type === 'reached')
+      publishes.value = withMarks(publishes.value, frame.marks, ownFingerprint);
+  });
 }
 
 export function withMarks(

@@ -1,10 +1,12 @@
 /** The queries that several views share, and the names of members. A signal here is loaded while a component reads it. */
 
 import { batch, computed, signal } from '@preact/signals';
+import { knownStateFields } from '../../../deploy/apps/rules/index.ts';
 import type {
   About,
   GroveStanding,
   GroveStatus,
+  MemberName,
   MembersPage,
   MembersWanted,
   MethodName,
@@ -16,10 +18,7 @@ import { askAbout } from './request.ts';
 
 export { refresh } from './query.ts';
 
-export interface Member {
-  readonly fingerprint: string;
-  readonly label: string;
-}
+export type Member = MemberName;
 /** A history entry, with the operator who made the change if the node knows it. */
 export type History = ResultOf<'/grove/history'>[number];
 export type Mapping = ResultOf<'/grove/mappings'>[number];
@@ -43,6 +42,11 @@ export const membersQuery = query<readonly Member[]>('/page/names');
 const formerQuery = query<readonly Member[]>('/page/former', { time_zone: timeZone });
 export const mappingsQuery = query('/grove/mappings');
 export const appsQuery = query('/apps/list');
+
+/** Null until the node has answered. */
+export function shownApp(app: string): ShownApp | null {
+  return query('/apps/show', { app, fields: [...knownStateFields] }).value.value;
+}
 
 export function membersPageQuery(wanted: MembersWanted): Query<MembersPage> {
   return query('/page/members', { time_zone: timeZone, ...wanted });

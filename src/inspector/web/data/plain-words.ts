@@ -2,7 +2,7 @@
 import type { EventRecord, GroveState, GroveStatus, Json } from '../../contract.ts';
 import { nameOf } from './node.ts';
 
-const states: { readonly [State in GroveState]: { readonly word: string; readonly tone: Tone } } = {
+const states: { readonly [State in GroveState]: Verdict } = {
   outside: { word: 'in no grove', tone: 'quiet' },
   joining: { word: 'joining', tone: 'busy' },
   following: { word: 'member', tone: 'good' },
@@ -14,7 +14,12 @@ const states: { readonly [State in GroveState]: { readonly word: string; readonl
 
 export type Tone = 'good' | 'busy' | 'warn' | 'bad' | 'quiet';
 
-export function stateWords(status: GroveStatus): { readonly word: string; readonly tone: Tone } {
+export interface Verdict {
+  readonly word: string;
+  readonly tone: Tone;
+}
+
+export function stateWords(status: GroveStatus): Verdict {
   return states[status.state] ?? { word: status.state, tone: 'quiet' };
 }
 

@@ -7,12 +7,7 @@ import {
   type StatusCategory,
   statusCategories,
 } from '../../contract.ts';
-import { stateWords, type Tone } from './plain-words.ts';
-
-export interface Verdict {
-  readonly word: string;
-  readonly tone: Tone;
-}
+import { stateWords, type Tone, type Verdict } from './plain-words.ts';
 
 export const categoryTones: { readonly [category in StatusCategory]: Tone } = {
   lost: 'bad',
@@ -60,10 +55,6 @@ export function countsInOrder(counts: CategoryCounts): readonly (readonly [Statu
   );
 }
 
-function worstCategory(counts: CategoryCounts): StatusCategory {
-  return statusCategories.find((category) => counts[category] !== undefined) ?? 'follows';
-}
-
 /** Green only when both answers are there and fresh, every member is up to date, and the node has no problem. */
 export function groveVerdict(
   status: GroveStatus | null,
@@ -98,7 +89,7 @@ const headerWords: { readonly [category in StatusCategory]?: string } = {
 };
 
 function membersVerdict(counts: CategoryCounts): Verdict {
-  const worst = worstCategory(counts);
+  const worst = statusCategories.find((category) => counts[category] !== undefined) ?? 'follows';
   if (worst === 'follows') return { word: 'up to date', tone: 'good' };
   const count = counts[worst] ?? 0;
   const own = headerWords[worst];

@@ -75,25 +75,9 @@ interface AppLineProps {
   readonly children: ComponentChildren;
 }
 
-export function AppLine({
-  app: {
-    app,
-    state,
-    since,
-    runs,
-    values,
-    reason,
-    cause_seq,
-    output,
-    needs_tell_leader,
-    repaired,
-    definition,
-    running_definition: running = definition,
-  },
-  member,
-  status,
-  children,
-}: AppLineProps) {
+export function AppLine({ app: shown, member, status, children }: AppLineProps) {
+  const { app, state, since, runs, values, reason, cause_seq, output, needs_tell_leader, repaired } = shown;
+  const { definition, running_definition: running = definition } = shown;
   const isExplained = (reason ?? cause_seq ?? output ?? needs_tell_leader ?? repaired) !== undefined;
   return (
     <tbody class="app-line" data-app-line={`${app} on ${member.label}`}>

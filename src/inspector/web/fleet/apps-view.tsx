@@ -3,15 +3,16 @@
 import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
 import { fleetStates, isRetriable, runsWords } from '../../../text/index.ts';
-import type { MemberName, ResultOf } from '../../contract.ts';
+import type { ResultOf } from '../../contract.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { nameOf } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
+import { MemberLink } from '../parts/member-link.tsx';
 import { Opens } from '../parts/opens.tsx';
-import { Pages } from '../parts/pages.tsx';
+import { Pages, rowsPerPage } from '../parts/pages.tsx';
 import { InGrove, View } from '../parts/view.tsx';
 import { AppLine, AppsTable, RetryButton, StateChip } from './app-line.tsx';
 import { AppReleases, hasReleases } from './releases.tsx';
@@ -19,7 +20,6 @@ import { AppReleases, hasReleases } from './releases.tsx';
 type Fleet = ResultOf<'/grove/apps'>;
 type FleetApp = Fleet['apps'][number];
 
-const rowsPerPage = 25;
 /** Members in trouble that a folded row shows. */
 const troubledMax = 5;
 const runningShownMax = 3;
@@ -65,7 +65,7 @@ function Apps({ status }: { readonly status: StatusInGrove }) {
                   ))}
                 </AppsTable>
               )}
-              <Pages of="apps" offset={offset} size={rowsPerPage} count={apps_count} turnTo={turnTo} />
+              <Pages of="apps" offset={offset} count={apps_count} turnTo={turnTo} />
             </div>
             <Gaps gaps={gaps} />
           </>
@@ -156,13 +156,7 @@ function AllMembers({ app, status }: { readonly app: string; readonly status: St
               {({ apps: [found], gaps }) => (
                 <>
                   <Gaps gaps={gaps.filter(({ cause }) => cause === 'without')} />
-                  <Pages
-                    of="members"
-                    offset={offset}
-                    size={rowsPerPage}
-                    count={found?.members_count ?? 0}
-                    turnTo={turnTo}
-                  />
+                  <Pages of="members" offset={offset} count={found?.members_count ?? 0} turnTo={turnTo} />
                 </>
               )}
             </Loaded>
@@ -206,13 +200,5 @@ function Gaps({ gaps }: Pick<Fleet, 'gaps'>) {
         </p>
       ))}
     </>
-  );
-}
-
-function MemberLink({ member: { fingerprint, label } }: { readonly member: MemberName }) {
-  return (
-    <a href={addressOf('members', { options: { find: label, open: fingerprint.slice(0, 12) } })}>
-      <bdi>{label}</bdi>
-    </a>
   );
 }

@@ -1,10 +1,9 @@
 /** A dialog that confirms one request, explains its effect, and closes after the answer. */
 
-import type { ComponentChildren } from 'preact';
 import type { MethodName, RequestOf, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import type { Basis } from '../data/changes.ts';
-import { ActionForm } from '../parts/action-form.tsx';
+import { ActionForm, type ActionFormProps } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { useBasis } from './basis.ts';
 import { closeDialog } from './dialog-state.ts';
@@ -12,13 +11,10 @@ import { closeDialog } from './dialog-state.ts';
 /** A dialog whose request publishes nothing does not use `seq`. */
 type Changed = ResultOf<'/grove/hand-over'>;
 
-interface ChangeDialogProps<Name extends MethodName> {
+interface ChangeDialogProps<Name extends MethodName>
+  extends Pick<ActionFormProps<Name>, 'method' | 'submit' | 'dangerous' | 'disabled' | 'children'> {
   readonly title: string;
-  readonly method: Name;
   readonly params?: () => RequestOf<Name>;
-  readonly submit: string;
-  readonly dangerous?: boolean;
-  readonly disabled?: boolean;
   /** False for requests that publish nothing, or that have to work whatever was published meanwhile. */
   readonly expects?: boolean;
   /** Describes the changes of others that the request would overwrite. */
@@ -26,7 +22,6 @@ interface ChangeDialogProps<Name extends MethodName> {
   /** The notice that the page shows after the request succeeded. `seq`: the version that has the change. */
   readonly said: (seq: number, result: ResultOf<Name>) => string;
   readonly done?: (() => void) | undefined;
-  readonly children: ComponentChildren;
 }
 
 export function ChangeDialog<Name extends MethodName>({

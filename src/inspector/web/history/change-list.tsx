@@ -2,7 +2,7 @@
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
 import { withoutHashes } from '../../../deploy/rules.ts';
-import { comparedValue } from '../../../protocol/index.ts';
+import { comparedValue, getOrInsert } from '../../../protocol/index.ts';
 import type { HistoryChange, ResultOf } from '../../contract.ts';
 import { ReleaseTitle } from '../fleet/releases.tsx';
 import { Difference } from '../parts/difference.tsx';
@@ -159,11 +159,7 @@ function sentencesOf(changes: readonly HistoryChange[], labelsMax: number): read
     );
   const [added, removed] = [labelsOf('member-added'), labelsOf('member-removed')];
   const lists = new Map<string, string[]>();
-  const note = (head: string, ...labels: string[]) => {
-    const list = lists.get(head) ?? [];
-    lists.set(head, list);
-    list.push(...labels);
-  };
+  const note = (head: string, ...labels: string[]) => getOrInsert(lists, head, () => []).push(...labels);
   for (const change of changes) {
     if ('name' in change) continue;
     if ('trial' in change) {

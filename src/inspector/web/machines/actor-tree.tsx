@@ -1,5 +1,6 @@
 /** The running actors as a tree, with the central ones first. */
 import { signal } from '@preact/signals';
+import { getOrInsert } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { type Timeline, type TimelineActor, valueText } from '../data/timeline.ts';
 import { serverNow } from '../parts/time.tsx';
@@ -111,9 +112,7 @@ function childrenOf(timeline: Timeline): ReadonlyMap<string | null, readonly Tim
     // Peers stand beside the other central actors, although the links actor starts them.
     const parent =
       (owner?.machine === 'links' && actor.machine === 'peer' ? owner.parent : owner?.id) ?? null;
-    const list = children.get(parent) ?? [];
-    children.set(parent, list);
-    list.push(actor);
+    getOrInsert(children, parent, () => []).push(actor);
   }
   return children;
 }

@@ -4,7 +4,7 @@
  */
 import type { PageChart } from '../../charts/index.ts';
 import type { StateValue, TransitionTaken } from '../../contract.ts';
-import { activePaths } from '../data/timeline.ts';
+import { activePaths, leavesOf } from '../data/timeline.ts';
 import { toneOf } from './meanings.ts';
 import { waysOut } from './ways-out.tsx';
 
@@ -67,8 +67,7 @@ export class LiveChart {
 
   /** The innermost active states: what is worth bringing into view. */
   leaves(): readonly string[] {
-    const paths = [...this.active];
-    return paths.filter((path) => !paths.some((other) => other.startsWith(`${path}.`)));
+    return leavesOf([...this.active]);
   }
 
   /** Marks transitions as the latest ones and highlights them. */
@@ -77,7 +76,7 @@ export class LiveChart {
       ({ from, event, index }) => this.indexes.get(keyOf(from, event, index)) ?? [],
     );
     if (indexes.length === 0) return;
-    for (const part of this.lastParts) part.classList.remove('last');
+    this.clearLast();
     this.lastParts = indexes.flatMap((index) => this.parts.get(index) ?? []);
     for (const part of this.lastParts) part.classList.add('last');
     for (const index of indexes) this.flash(index, now);

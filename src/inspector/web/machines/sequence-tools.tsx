@@ -1,9 +1,10 @@
 /** The controls of the sequence: pause, scrub, filter, export, and the legend that folds subjects away. */
 import type { Signal } from '@preact/signals';
+import { nameOf } from '../data/node.ts';
 import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
 import { clockText } from '../parts/time.tsx';
-import { type Lifeline, peerName } from './actor-names.ts';
+import type { Lifeline } from './actor-names.ts';
 import { type Subject, subjects } from './event-subjects.ts';
 import { toJsonLines, toMermaid } from './export.ts';
 import { cursor, follow, timeline } from './selection.ts';
@@ -23,6 +24,14 @@ interface SequenceToolsProps {
 export function SequenceTools({ model, count, at, filter, moveTo, showNewestVersion }: SequenceToolsProps) {
   const isPaused = cursor.value !== null;
   const shownAt = model.rows[at]?.at;
+  const saver = (title: string, write: typeof toMermaid, file: string, type: string) => (
+    <button
+      type="button"
+      onClick={() => download(write(model.rows.slice(0, at + 1), model.lines), file, type)}
+    >
+      <Icon name="save" /> {title}
+    </button>
+  );
   return (
     <div class="sequence-tools" role="toolbar" aria-label="Events">
       <button
@@ -50,26 +59,8 @@ export function SequenceTools({ model, count, at, filter, moveTo, showNewestVers
       />
       <output class="tabular moment">{shownAt === undefined ? '' : clockText(shownAt)}</output>
       <Filters lines={[...model.allLines.values()].slice(0, choicesMax)} filter={filter} />
-      <button
-        type="button"
-        onClick={() =>
-          download(toMermaid(model.rows.slice(0, at + 1), model.lines), 'grove-sequence.mmd', 'text/plain')
-        }
-      >
-        <Icon name="save" /> Mermaid
-      </button>
-      <button
-        type="button"
-        onClick={() =>
-          download(
-            toJsonLines(model.rows.slice(0, at + 1), model.lines),
-            'grove-sequence.jsonl',
-            'application/x-ndjson',
-          )
-        }
-      >
-        <Icon name="save" /> JSON
-      </button>
+      {saver('Mermaid', toMermaid, 'grove-sequence.mmd', 'text/plain')}
+      {saver('JSON', toJsonLines, 'grove-sequence.jsonl', 'application/x-ndjson')}
     </div>
   );
 }
@@ -118,7 +109,7 @@ function Filters({ lines, filter }: FiltersProps) {
         <option value="">{timeline.value.isLive ? 'all peers' : 'all nodes'}</option>
         {peers.map((fingerprint) => (
           <option key={fingerprint} value={fingerprint}>
-            {peerName(fingerprint)}
+            {nameOf(fingerprint)}
           </option>
         ))}
       </select>

@@ -132,10 +132,7 @@ function detailText({ at, entry: { record } }: Row): string {
   return `${clockText(at)}  ${withLabels(JSON.stringify(detail, null, 1))}`;
 }
 
-function useSize(box: { readonly current: HTMLElement | null }): {
-  readonly width: number;
-  readonly height: number;
-} {
+function useSize(box: { readonly current: HTMLElement | null }) {
   const [size, setSize] = useState({ width: 0, height: 0 });
   useEffect(() => {
     if (box.current === null) return;

@@ -4,7 +4,7 @@
  */
 import type { PageChart, PageTransition } from '../../charts/index.ts';
 import type { StateValue, TransitionTaken } from '../../contract.ts';
-import { activePaths } from '../data/timeline.ts';
+import { activePaths, leavesOf } from '../data/timeline.ts';
 
 /** Transitions that follow one another within a step, at most. */
 const chainMax = 5;
@@ -85,10 +85,6 @@ function hears(descriptor: string, event: string): boolean {
   if (!descriptor.endsWith('.*')) return false;
   const prefix = descriptor.slice(0, -2);
   return event === prefix || event.startsWith(`${prefix}.`);
-}
-
-function leavesOf(paths: readonly string[]): readonly string[] {
-  return paths.filter((path) => !paths.some((other) => other.startsWith(`${path}.`)));
 }
 
 /** `a.b.c`, `a.b`, `a` and the machine itself. */

@@ -1,26 +1,8 @@
 /** The field for the name of a group, which suggests the groups that exist. */
-import { useId } from 'preact/hooks';
 import { membersPageQuery } from '../data/node.ts';
-import { Field } from '../parts/field.tsx';
+import { Field, type FieldProps } from '../parts/field.tsx';
 
-interface GroupFieldProps {
-  readonly value: string;
-  readonly change: (value: string) => void;
-  readonly hint: string;
-  readonly required?: boolean;
-}
-
-export function GroupField(props: GroupFieldProps) {
-  const id = useId();
+export function GroupField(props: Pick<FieldProps, 'value' | 'change' | 'hint' | 'required'>) {
   const groups = membersPageQuery({ limit: 0 }).value.value?.groups ?? [];
-  return (
-    <>
-      <Field label="Group" choicesId={id} {...props} />
-      <datalist id={id}>
-        {groups.map(([name]) => (
-          <option key={name} value={name} />
-        ))}
-      </datalist>
-    </>
-  );
+  return <Field label="Group" suggestions={groups.map(([name]) => name)} {...props} />;
 }

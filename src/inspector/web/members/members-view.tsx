@@ -10,13 +10,11 @@ import { Find, findText } from '../grove/find.tsx';
 import { LeaderOnly, leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
-import { Pages } from '../parts/pages.tsx';
+import { Pages, rowsPerPage } from '../parts/pages.tsx';
 import { InGrove, View } from '../parts/view.tsx';
 import { MemberLine } from './member-line.tsx';
 import { type Chosen, Selection } from './selection.tsx';
 import { Tokens } from './tokens.tsx';
-
-const rowsPerPage = 25;
 
 export function MembersView() {
   return <InGrove title="Members">{(status) => <Members status={status} />}</InGrove>;
@@ -161,7 +159,6 @@ function List({ page, filter, status }: ListProps) {
       <Pages
         of="members"
         offset={page.offset}
-        size={rowsPerPage}
         count={page.matching}
         turnTo={(offset) => setOptions({ page: offset === 0 ? null : `${offset / rowsPerPage + 1}` })}
       />

@@ -4,7 +4,8 @@ import { spanText } from '../../../text/index.ts';
 import { Opens } from '../parts/opens.tsx';
 import '../styles/node.css';
 import { addressOf } from '../app/route.ts';
-import { AppsSection } from '../apps/apps-section.tsx';
+import { AppList } from '../apps/app-list.tsx';
+import { Mappings } from '../apps/mappings.tsx';
 import { can, othersCount, ownName, type ServerStatus, serverQuery } from '../data/node.ts';
 import { stateWords } from '../data/plain-words.ts';
 import { Find } from '../grove/find.tsx';
@@ -29,7 +30,8 @@ export function NodeView() {
               {server.grove.is_member && <Leaders status={server.grove} />}
             </div>
             <Find placeholder="Find an app or an event" />
-            <AppsSection />
+            {can('/apps/list') && <AppList />}
+            {can('/apps/list') && <Mappings />}
             <Activity />
           </>
         )}

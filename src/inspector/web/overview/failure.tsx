@@ -7,6 +7,7 @@ import { query } from '../data/query.ts';
 import { Advice } from '../grove/advice.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
+import { MemberLink } from '../parts/member-link.tsx';
 import { capitalised } from '../parts/sentence.tsx';
 
 export function Failure({
@@ -53,13 +54,8 @@ export function Failure({
             isOpen && first && <Reported app={app} member={first} />
           )}
           <p class="failure-members">
-            {members.map(({ fingerprint, label }) => (
-              <a
-                key={fingerprint}
-                href={addressOf('members', { options: { find: label, open: fingerprint.slice(0, 12) } })}
-              >
-                <bdi>{label}</bdi>
-              </a>
+            {members.map((member) => (
+              <MemberLink key={member.fingerprint} member={member} />
             ))}
             {members_count > members.length && (
               <a href={addressOf('apps', { options: { open: app } })}>

@@ -20,12 +20,20 @@ import {
   plainPublish,
   submitText,
 } from './publish-options.tsx';
-import { isSecret, kindField, kindFor, moved, typedOf, withKind, withoutSecret } from './typed-value.ts';
+import {
+  isSecret,
+  kindField,
+  kindFor,
+  moved,
+  type TypedValue,
+  typedOf,
+  withKind,
+  withoutSecret,
+} from './typed-value.ts';
 import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields.tsx';
 import {
   forLevel,
   groupsQuery,
-  type Level,
   levelKey,
   levelParams,
   meantName,
@@ -35,18 +43,11 @@ import {
   valuesNamed,
 } from './values.ts';
 
-type SetAnswer = ResultOf<'/grove/params/set'>;
 /** Fingerprints; null for every member. */
 type Readers = readonly string[] | null;
 
 /** Without a name the dialog asks for one. */
-export function SetDialog({
-  name: given = '',
-  level = {},
-}: {
-  readonly name?: string;
-  readonly level?: Level;
-}) {
+export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedValue, 'name' | 'level'>>) {
   const draft = useDraft(
     `set ${given} ${levelKey(level)}`,
     { ...typedOf(given, level), options: plainPublish, readers: undefined as Readers | undefined },
@@ -150,7 +151,7 @@ function readersOf(value: Value | undefined): Readers {
   return value?.for_all === false ? (value.readers ?? []) : null;
 }
 
-function afterwards({ for_all, reader_labels }: SetAnswer): string {
+function afterwards({ for_all, reader_labels }: ResultOf<'/grove/params/set'>): string {
   const who = for_all === true ? 'every member' : reader_labels?.join(', ');
   return who === undefined ? '' : ` It can be read by ${who}.`;
 }

@@ -1,5 +1,5 @@
 /** The fields for one value of the grove: its name, its level, and its text, masked if it is a secret. */
-import { useId, useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import { isName } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf } from '../app/route.ts';
@@ -31,26 +31,18 @@ const refusingPattern = '(?!)';
 
 /** Offers the names the grove has, and takes new ones. */
 export function NameField({ label, typed, change, isRequired = true }: FieldProps) {
-  const id = useId();
   const meant = meantName(typed.name);
   const names = new Set((valuesQuery.value.value ?? []).map(({ name }) => name));
   return (
-    <>
-      <Field
-        label={label}
-        value={typed.name}
-        change={(name) => change(moved(typed, name, typed.level))}
-        required={isRequired}
-        hint={nameHint(typed.name.trim(), meant)}
-        pattern={isName(meant) ? '.*' : refusingPattern}
-        choicesId={id}
-      />
-      <datalist id={id}>
-        {[...names].map((name) => (
-          <option key={name} value={name} />
-        ))}
-      </datalist>
-    </>
+    <Field
+      label={label}
+      value={typed.name}
+      change={(name) => change(moved(typed, name, typed.level))}
+      required={isRequired}
+      hint={nameHint(typed.name.trim(), meant)}
+      pattern={isName(meant) ? '.*' : refusingPattern}
+      suggestions={[...names]}
+    />
   );
 }
 
@@ -155,7 +147,6 @@ export function awaitsMembers({ member }: Level): boolean {
 
 /** Only a fingerprint is sent. The node would take a group's name too, and give a member's secret to that whole group. */
 function MemberField({ level, change }: LevelProps) {
-  const id = useId();
   const loaded = membersQuery.value.value;
   const members = loaded ?? [];
   const { fingerprint = '', label: typed = '' } = level.member ?? {};
@@ -173,24 +164,15 @@ function MemberField({ level, change }: LevelProps) {
       ? 'Several members have this label: type the beginning of a fingerprint.'
       : 'There is no such member.';
   return (
-    <>
-      <Field
-        label="Member"
-        value={typed}
-        change={take}
-        choicesId={id}
-        pattern={fingerprint === '' ? refusingPattern : '.*'}
-        {...(fingerprint === '' && typed !== '' && loaded !== null && { hint: problem })}
-        required
-      />
-      <datalist id={id}>
-        {members
-          .toSorted((a, b) => naturalOrder(a.label, b.label))
-          .map(({ fingerprint, label }) => (
-            <option key={fingerprint} value={label} />
-          ))}
-      </datalist>
-    </>
+    <Field
+      label="Member"
+      value={typed}
+      change={take}
+      suggestions={members.map(({ label }) => label).toSorted(naturalOrder)}
+      pattern={fingerprint === '' ? refusingPattern : '.*'}
+      {...(fingerprint === '' && typed !== '' && loaded !== null && { hint: problem })}
+      required
+    />
   );
 }
 

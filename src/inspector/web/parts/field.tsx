@@ -1,7 +1,7 @@
 /** A labelled input, text area or selection with a hint below it. */
 import { useId, useState } from 'preact/hooks';
 
-interface FieldProps {
+export interface FieldProps {
   readonly label: string;
   readonly value: string;
   readonly change: (value: string) => void;
@@ -10,12 +10,11 @@ interface FieldProps {
   /** Visible height of a `lines` field, in lines. */
   readonly rows?: number;
   readonly choices?: readonly string[];
-  /** The id of a `datalist` with suggestions for a field of one line. */
-  readonly choicesId?: string;
+  /** Offered while typing in a field of one line. */
+  readonly suggestions?: readonly string[];
   readonly required?: boolean;
   readonly pattern?: string;
   readonly monospaced?: boolean;
-  readonly readOnly?: boolean;
 }
 
 export function Field(props: FieldProps) {
@@ -48,8 +47,7 @@ export function Field(props: FieldProps) {
           pattern={props.pattern}
           // The browser's message about a pattern ends with the title.
           title={props.pattern === undefined ? undefined : props.hint}
-          list={props.choicesId}
-          readOnly={props.readOnly ?? false}
+          list={props.suggestions && `${id}-suggestions`}
           onPaste={refuseLines}
           onInput={(event) => change(event.currentTarget.value)}
         />
@@ -73,6 +71,13 @@ export function Field(props: FieldProps) {
             <option key={choice}>{choice}</option>
           ))}
         </select>
+      )}
+      {props.suggestions !== undefined && (
+        <datalist id={`${id}-suggestions`}>
+          {props.suggestions.map((text, place) => (
+            <option key={place} value={text} />
+          ))}
+        </datalist>
       )}
       {hint !== undefined && (
         <p class={isCut ? 'warning' : 'hint'} id={`${id}-hint`} role={isCut ? 'alert' : undefined}>

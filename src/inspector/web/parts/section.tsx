@@ -1,15 +1,7 @@
 /** A part of a view with a heading, an optional count and its actions. */
-import type { ComponentChildren } from 'preact';
+import type { ViewProps } from './view.tsx';
 
-interface SectionProps {
-  readonly title: string;
-  readonly id: string;
-  readonly count?: number | string | undefined;
-  readonly actions?: ComponentChildren;
-  readonly children: ComponentChildren;
-}
-
-export function Section({ title, id, count, actions, children }: SectionProps) {
+export function Section({ title, id, count, actions, children }: ViewProps & { readonly id: string }) {
   return (
     <section class="section" aria-labelledby={`${id}-title`} id={id}>
       <header class="section-head">

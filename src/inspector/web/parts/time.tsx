@@ -17,10 +17,6 @@ export function serverNow(): number {
   return Date.now() + clockOffset.value;
 }
 
-function agoText(ms: number): string {
-  return ms < 10 * second ? 'just now' : `${spanText(ms, ms < minute ? 'fine' : 'rough')} ago`;
-}
-
 /** Less than this is no moment of our time, but counted from the beginning of a simulated world. */
 const epochMsMin = 1e11;
 
@@ -41,9 +37,10 @@ export function dateText(at: number): string {
 export function Ago({ time }: { readonly time: string | null }) {
   if (time === null) return <span class="faint">never</span>;
   const at = Date.parse(time);
+  const ms = Math.max(0, now.value - at);
   return (
     <time dateTime={time} title={dateText(at)}>
-      {agoText(Math.max(0, now.value - at))}
+      {ms < 10 * second ? 'just now' : `${spanText(ms, ms < minute ? 'fine' : 'rough')} ago`}
     </time>
   );
 }

@@ -31,10 +31,7 @@ interface ValueEditorProps {
 const rowsMin = 2;
 const rowsMax = 14;
 
-interface SecretEditorProps {
-  readonly label: string;
-  readonly value: string;
-  readonly change: (value: string) => void;
+interface SecretEditorProps extends Pick<ValueEditorProps, 'label' | 'value' | 'change'> {
   /** Who will know the value. */
   readonly hint: string;
 }
@@ -107,14 +104,7 @@ export function ValueEditor(props: ValueEditorProps) {
         onInput={(event) => change(typedIn(event.currentTarget))}
       />
       {isRequired && value === '' && (
-        <label class="tick">
-          <input
-            type="checkbox"
-            checked={props.isEmptyMeant}
-            onChange={(event) => props.meanEmpty(event.currentTarget.checked)}
-          />
-          <span>An empty value is meant</span>
-        </label>
+        <Tick text="An empty value is meant" value={props.isEmptyMeant} change={props.meanEmpty} />
       )}
       <div class="value-state" id={`${id}-state`} aria-live="polite">
         <ValueState value={value} present={present} />

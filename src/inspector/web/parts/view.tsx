@@ -5,7 +5,7 @@ import { serverQuery } from '../data/node.ts';
 import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Loaded } from './loaded.tsx';
 
-interface ViewProps {
+export interface ViewProps {
   readonly title: string;
   readonly count?: number | string | undefined;
   readonly actions?: ComponentChildren;
