@@ -4,7 +4,6 @@ import type { OperatorClient } from '../operator/index.ts';
 import { type Json, refusalOf } from '../protocol/index.ts';
 
 type Params = { readonly [name: string]: Json };
-type Answer = Awaited<ReturnType<OperatorClient['request']>>;
 
 /** After this delay the command prints the reason for the missing answer. */
 const explainAfterMs = 2_000;
@@ -26,7 +25,11 @@ export class ChangesUnderWay {
   }
 
   /** Sends a request; one with a `request_id` can be withdrawn until it is answered. */
-  async request(client: OperatorClient, method: string, params: Params): Promise<Answer> {
+  async request(
+    client: OperatorClient,
+    method: string,
+    params: Params,
+  ): ReturnType<OperatorClient['request']> {
     const { request_id: name } = params;
     if (typeof name !== 'string') return client.request(method, params);
     if (this.#interrupted?.aborted) return refusalOf('withdrawn');

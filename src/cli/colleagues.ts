@@ -2,7 +2,7 @@
 
 import { dirname, join } from 'node:path';
 import { appSignersName } from '../deploy/apps/rules/index.ts';
-import { type AppSigners, plainValue, type SignedApp } from '../protocol/index.ts';
+import { type AppSigners, listsKey, plainValue, type SignedApp } from '../protocol/index.ts';
 import type { CommandContext } from './context.ts';
 import { readInput } from './read-input.ts';
 import { readUnverified, signedSuffix } from './signed-files.ts';
@@ -35,7 +35,7 @@ export async function newestLists(
     ...[...directories].map((directory) => join(directory, appSignersName)),
     appSignersPath(io.env),
   ];
-  const lists = [...written, ...paths.map(readAppSigners)].filter((list) => hasKey(list, signer));
+  const lists = [...written, ...paths.map(readAppSigners)].filter((list) => listsKey(list, signer));
   const serial = Math.max(...lists.map((list) => list.serial));
   return lists.filter((list) => list.serial === serial);
 }
@@ -49,13 +49,9 @@ export async function signedByColleague(
 ): Promise<SignedApp | null> {
   const file = path + signedSuffix;
   const claimed = (await readUnverified(io, file))?.signer;
-  if (claimed === undefined || claimed === signer || !lists.every((list) => hasKey(list, claimed)))
+  if (claimed === undefined || claimed === signer || !lists.every((list) => listsKey(list, claimed)))
     return null;
   const { verifySignedApp } = await import('../deploy/apps/index.ts');
   const verified = await verifySignedApp(plainValue('app', await readInput(io, file)), 'any', io.env);
   return verified.ok ? verified.value : null;
-}
-
-function hasKey({ keys }: AppSigners, signer: string): boolean {
-  return keys.some(({ fingerprint }) => fingerprint === signer);
 }

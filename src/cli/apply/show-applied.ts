@@ -1,5 +1,6 @@
 /** Prints how a file changes the grove: groups first, then the values in the order of the file, then those that go. */
 import { listedValue } from '../../protocol/index.ts';
+import type { Param } from '../../protocol/types.ts';
 import type { PlannedRequest, ShownChange } from '../../settings/index.ts';
 import type { ChangeAnswer } from '../answer-types.ts';
 import { levelRemark, showChanges } from '../change-lines.ts';
@@ -28,16 +29,11 @@ export function inFileOrder<Change extends ChangeAnswer>(
   return changes.toSorted((left, right) => rank(left) - rank(right));
 }
 
-interface Kinded {
-  readonly name: string;
-  readonly kind: string;
-}
-
 /** `before`: the params as they were, for their kinds. */
 export function showApplied(
   output: Output,
   changes: readonly AppliedChange[],
-  before: readonly Kinded[],
+  before: readonly Pick<Param, 'name' | 'kind'>[],
 ): void {
   const kinds = new Map(before.map(({ name, kind }) => [name, kind]));
   const isOfGroup = ({ change }: ChangeAnswer) => change.startsWith('group-');

@@ -136,12 +136,7 @@ function misspeltGroups({ payload: { groups = [] }, standIns }: FileGrove): read
     // Of two empty groups, the later one is named.
     const meant = groups.find((other) => !empty.slice(index).includes(other) && isSlip(name, other.name));
     if (meant === undefined) return [];
-    return [
-      {
-        code: 'empty-group',
-        name,
-        message: `the group ${name} has no member in the file: did you mean ${meant.name}?`,
-      },
-    ];
+    const message = `the group ${name} has no member in the file: did you mean ${meant.name}?`;
+    return [{ code: 'empty-group', name, message }];
   });
 }

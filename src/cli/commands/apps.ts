@@ -53,12 +53,7 @@ export function addAppsCommands(program: CtlCommand, run: Run): void {
     .command('apps')
     .description('deploy apps to members, or define and run them on this machine')
     .examples('deploy shop.yaml --on sites');
-  addFleetCommands(apps.commandsGroup('For the fleet:'), run);
-  addMachineCommands(apps.commandsGroup('For this machine:'), run);
-  apps.commandsGroup('Help:').helpCommand(true);
-}
-
-function addFleetCommands(apps: CtlCommand, run: Run): void {
+  apps.commandsGroup('For the fleet:');
   addNewCommand(apps, run);
   addDeployCommand(apps, run);
   addRollbackCommand(apps, run);
@@ -66,14 +61,15 @@ function addFleetCommands(apps: CtlCommand, run: Run): void {
   addSignCommand(apps, run);
   addUploadCommand(apps, run);
   addSignersCommand(apps, run);
+  addMachineCommands(apps.commandsGroup('For this machine:'), run);
+  apps.commandsGroup('Help:').helpCommand(true);
 }
 
 function addMachineCommands(apps: CtlCommand, run: Run): void {
-  const create = apps
+  apps
     .command('create')
     .description('create an app, with its app params and the command that runs when they change')
-    .argument('[name]', 'letters, digits and hyphens; with --from, another name than that of the file');
-  create
+    .argument('[name]', 'letters, digits and hyphens; with --from, another name than that of the file')
     .addOption(acceptOption())
     .option('--from <file>', 'read the definition from a file, YAML or JSON; - reads standard input')
     .option('--param <param>', 'an app param; may be repeated', collect, [])
@@ -95,12 +91,6 @@ function addMachineCommands(apps: CtlCommand, run: Run): void {
     .examples('web --param motd=hello --on-change /opt/web/changed', '--from nginx.yaml')
     .action(run(createApp));
   addDeclaredAppCommands(apps, run);
-  addReadingCommands(apps, run);
-  addChangingCommands(apps, run);
-  addTrustCommand(apps, run);
-}
-
-function addReadingCommands(apps: CtlCommand, run: Run): void {
   apps.command('list').description('the apps of this node').examples('').action(run(listApps));
   apps
     .command('show')
@@ -108,9 +98,6 @@ function addReadingCommands(apps: CtlCommand, run: Run): void {
     .argument('<app>')
     .examples('web', 'seedling-ctl --json apps show web > web.json')
     .action(run(showApp));
-}
-
-function addChangingCommands(apps: CtlCommand, run: Run): void {
   apps
     .command('install')
     .description('run the install command of an app')
@@ -142,6 +129,7 @@ function addChangingCommands(apps: CtlCommand, run: Run): void {
     .argument('<app_param>')
     .examples('web greeting')
     .action(run(unsetParam));
+  addTrustCommand(apps, run);
 }
 
 async function createApp(
@@ -245,10 +233,6 @@ async function listApps({ request, output }: CommandContext): Promise<void> {
   showTable(output, ['APP', 'STATE', 'GENERATION', 'PARAMS', 'REMARK'], rows);
 }
 
-const healthWords: { readonly [health: string]: string } = {
-  unchecked: 'not checked yet',
-};
-
 async function showApp({ request, output }: CommandContext, name: string): Promise<void> {
   const app = await request('/apps/show', { app: name, fields: [...knownStateFields] });
   if (shownAsJson(output, app)) return;
@@ -257,7 +241,7 @@ async function showApp({ request, output }: CommandContext, name: string): Promi
     ['state', app.last_error === null ? app.state : `${app.state}: ${app.last_error}`],
     ['digest', app.signed?.digest],
     ['signer', app.signed?.signer],
-    ['health', app.health && (healthWords[app.health] ?? fleetStateWord(app.health))],
+    ['health', app.health && (app.health === 'unchecked' ? 'not checked yet' : fleetStateWord(app.health))],
     ['generation', app.generation],
     ['created', app.created_at],
     ['differs', app.difference],
@@ -352,8 +336,7 @@ async function unsetParam({ request, output }: CommandContext, app: string, name
   if (!output.json) output.line(`unset ${safe(name)} of ${safe(app)}${scheduleText(answer)}`);
 }
 
-function scheduleText(answer: AnswerOf<'/apps/params/set'>): string {
-  const { generation, schedule } = answer;
+function scheduleText({ generation, schedule }: AnswerOf<'/apps/params/set'>): string {
   const runs = schedule === 'accepted' ? 'on_change runs' : 'nothing to run';
   return `, generation ${generation}; ${runs}`;
 }

@@ -17,13 +17,13 @@ const excerptBytesMax = 640;
 const excerptLinesMax = 8;
 
 export function addDiagnoseCommand(parent: CtlCommand, run: Run): void {
-  const diagnosing = parent
+  parent
     .command('diagnose')
     .description("print a member's state, or the output of an app's diagnose command (leader only)")
     .argument('[app]', 'the app; without it, what the node knows of itself')
     .requiredOption('--on <member|group>', 'the member or group that is asked')
-    .examples('shop --on clinic-7', '--on clinic-7', '--on north');
-  diagnosing.action(run(diagnose));
+    .examples('shop --on clinic-7', '--on clinic-7', '--on north')
+    .action(run(diagnose));
 }
 
 async function diagnose(

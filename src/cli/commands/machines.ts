@@ -22,11 +22,6 @@ export function addMachinesCommand(program: CtlCommand, run: Run): void {
     .action(run(machines));
 }
 
-interface Forms {
-  readonly mermaid?: true;
-  readonly svg?: true;
-}
-
 /** What the build wrote about one machine. */
 interface DescribedMachine {
   readonly name: string;
@@ -36,7 +31,7 @@ interface DescribedMachine {
 async function machines(
   { output, io }: CommandContext,
   name: string | undefined,
-  { mermaid, svg }: Forms,
+  { mermaid, svg }: { readonly mermaid?: true; readonly svg?: true },
 ): Promise<void> {
   const all = JSON.parse(readBuilt('machines.json')) as readonly DescribedMachine[];
   const chosen = name === undefined ? all : all.filter((machine) => machine.name === name);

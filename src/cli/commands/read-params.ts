@@ -3,7 +3,7 @@
 import { findNamed } from '../../operator/index.ts';
 import { isSealed, type Json, listedValue, type Payload, valuesOf } from '../../protocol/index.ts';
 import { plainLabel } from '../../text/index.ts';
-import type { SourceAnswer, ValueAnswer } from '../answer-types.ts';
+import type { ValueAnswer } from '../answer-types.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, refusal } from '../exit.ts';
@@ -33,7 +33,7 @@ export async function listParams(
       kind,
       String(version_seq ?? '-'),
       ...ifCounted(unknown === 0 ? String(followers) : `${followers} to ${followers + unknown}`),
-      ...ifLevels(sourceCell(param)),
+      ...ifLevels(sourceText(param, '')),
       valueCell(param),
     ];
   });
@@ -50,7 +50,7 @@ async function listValues({ request, output }: CommandContext): Promise<void> {
   const rows = answer.map((value) => [
     value.name,
     value.kind,
-    sourceCell(value),
+    sourceText(value, ''),
     String(value.members_count ?? '-'),
     value.unset === true ? '(unset)' : valueCell(value),
   ]);
@@ -90,20 +90,13 @@ export async function unlessRefused<Answer>(asked: Promise<Answer>): Promise<Ans
   }
 }
 
-function sourceCell(source: SourceAnswer): string {
-  return sourceText(source, '');
-}
-
 function valueCell(param: ValueAnswer): string {
   const { readers } = param;
   if (readers === undefined) return listedValue(param);
   if (readers.length === 0) return 'secret that no member can read';
-  return `secret, for ${count(readers.length, 'member')}${readersEnding(param)}`;
-}
-
-function readersEnding({ for_all, reader_labels }: ValueAnswer): string {
-  if (for_all === true) return ', open to all';
-  return reader_labels === undefined ? '' : `: ${labelList(reader_labels)}`;
+  const { for_all, reader_labels } = param;
+  const named = reader_labels === undefined ? '' : `: ${labelList(reader_labels)}`;
+  return `secret, for ${count(readers.length, 'member')}${for_all === true ? ', open to all' : named}`;
 }
 
 export async function getParam(
