@@ -32,13 +32,8 @@ interface AddressFileOptions {
 }
 
 /** Writes the file at once. If that fails, it reports a problem and retries. */
-export function writeAddressFile({
-  dataDir,
-  listening,
-  clock,
-  log,
-  keepsSpare,
-}: AddressFileOptions): AddressFile {
+export function writeAddressFile(options: AddressFileOptions): AddressFile {
+  const { dataDir, listening, clock, log, keepsSpare } = options;
   const path = join(dataDir, addressFileName);
   const spare = join(dataDir, spareName);
   const bytes = Buffer.from(`${listening.join('\n')}\n`);

@@ -15,16 +15,14 @@ import { OpenSecrets } from '../deploy/apps/host/open-secrets.ts';
 import { definitionsActor } from '../deploy/apps/methods/definitions-actor.ts';
 import type { DefinitionsDirectory } from '../deploy/apps/methods/definitions-directory.ts';
 import type { SystemApps } from '../deploy/helper/node/system-apps.ts';
-import type { DeployNode } from '../deploy/method.ts';
 import type { DeployNodeStore } from '../deploy/store/index.ts';
-import type { DeploySystem } from '../deploy/system.ts';
 import { type Problem, wantedVersion } from '../operator/index.ts';
 import { type Clock, type NodeLog, rejoinRouteNote, type Signer } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
-import type { Endpoint } from '../transport/index.ts';
 import { DiskWatch } from './disk-watch.ts';
 import { apart } from './library/apart.ts';
 import type { WarnProgram } from './library/warn-program.ts';
+import type { InspectedParts } from './node-inspector.ts';
 import { type NotifyOptions, notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
 import { foreignTokenProblems, provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
@@ -35,12 +33,8 @@ interface ActorOptions extends NotifyOptions {
   readonly helper?: string;
 }
 
-interface ActorParts {
-  readonly dataDir: string;
-  readonly system: DeploySystem;
-  readonly served: DeployNode;
+interface ActorParts extends Pick<InspectedParts, 'dataDir' | 'system' | 'served' | 'endpoint'> {
   readonly store: DeployNodeStore;
-  readonly endpoint: Endpoint;
   readonly signer: Signer;
   readonly systemApps: SystemApps;
   readonly definitions: DefinitionsDirectory;

@@ -106,9 +106,7 @@ export function restoreListening(
 }
 
 function isOnLoopback(invite: Invite): boolean {
-  return invitersOf(invite).every(({ address }) => isLoopback(address));
-}
-
-function isLoopback(address: string): boolean {
-  return parseAddress(address)?.kind === 'loopback' || address.startsWith('localhost:');
+  return invitersOf(invite).every(
+    ({ address }) => parseAddress(address)?.kind === 'loopback' || address.startsWith('localhost:'),
+  );
 }

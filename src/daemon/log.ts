@@ -5,22 +5,20 @@ import { journalLine } from './program/journal.ts';
 import { logOutput, logStream } from './program/log-output.ts';
 
 export const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const;
-type LogLevel = (typeof logLevels)[number];
 
 /** `auto`: readable text on a terminal and in the journal, otherwise JSON. */
 export const logFormats = ['auto', 'json'] as const;
-type LogFormat = (typeof logFormats)[number];
 
 interface LogTarget {
   readonly terminal: boolean;
   readonly journal?: boolean;
-  readonly format?: LogFormat;
+  readonly format?: (typeof logFormats)[number];
 }
 
 export const silentNodeLog: NodeLog = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
 export async function createLog(
-  level: LogLevel,
+  level: (typeof logLevels)[number],
   { terminal, journal = false, format = 'auto' }: LogTarget,
 ): Promise<Logger> {
   // A node inside a program loads this file too, and has no use for pino.
