@@ -2,6 +2,7 @@
 
 import { dirname, join } from 'node:path';
 import { appSignersName } from '../deploy/apps/rules/index.ts';
+import { orElse } from '../files/index.ts';
 import { type AppSigners, listsKey, plainValue, type SignedApp } from '../protocol/index.ts';
 import type { CommandContext } from './context.ts';
 import { readInput } from './read-input.ts';
@@ -19,14 +20,10 @@ export async function newestLists(
   const { appSignersPath, listWrittenBy, readAppSigners, readSignableApp } = await import(
     '../deploy/apps/index.ts'
   );
-  const written = [...files].flatMap((path) => {
-    try {
-      return listWrittenBy(readSignableApp(path).definition, io.env) ?? [];
-    } catch {
-      // The signing reports this file's mistakes, together with those of the others.
-      return [];
-    }
-  });
+  // The signing reports this file's mistakes, together with those of the others.
+  const written = [...files].flatMap(
+    (path) => orElse(() => listWrittenBy(readSignableApp(path).definition, io.env), null) ?? [],
+  );
   const directories = new Set([
     '.',
     ...[...files].flatMap((path) => [dirname(path), dirname(dirname(path))]),

@@ -20,24 +20,18 @@ export function commandService(action: 'start' | 'stop'): void {
 
 export function serviceFindings(): readonly Finding[] {
   const state = systemctl('is-active', unit).said;
-  if (state !== 'active' && state !== 'reloading')
-    return [
-      bad(
-        'service',
-        `${unit} is ${state}`,
-        `read \`journalctl -u ${unit} -e\`, then run \`systemctl restart ${unit}\``,
-      ),
-    ];
+  if (state !== 'active' && state !== 'reloading') {
+    const next = `read \`journalctl -u ${unit} -e\`, then run \`systemctl restart ${unit}\``;
+    return [bad('service', `${unit} is ${state}`, next)];
+  }
   const findings: Finding[] = [];
   if (!systemctl('is-enabled', unit).ok)
     findings.push(
       bad('service', `${unit} does not start with the machine`, `run \`systemctl enable ${unit}\``),
     );
   const helper = 'seedling-helper.socket';
-  if (
-    systemctl('show', '--value', '--property=Wants', unit).said.includes(helper) &&
-    !systemctl('is-active', helper).ok
-  )
+  const wantsHelper = systemctl('show', '--value', '--property=Wants', unit).said.includes(helper);
+  if (wantsHelper && !systemctl('is-active', helper).ok)
     findings.push(bad('service', 'system apps have no helper', `run \`systemctl restart ${helper}\``));
   return findings.length > 0
     ? findings
@@ -46,10 +40,8 @@ export function serviceFindings(): readonly Finding[] {
 
 /** Adds the command to advice that only says to start or stop the node. */
 export function withServiceCommand(finding: Finding): Finding {
-  const action = finding.node;
-  return action === undefined
-    ? finding
-    : { ...finding, next: `${finding.next} (systemctl ${action} ${unit})` };
+  if (finding.node === undefined) return finding;
+  return { ...finding, next: `${finding.next} (systemctl ${finding.node} ${unit})` };
 }
 
 function systemctl(...words: readonly string[]): { readonly ok: boolean; readonly said: string } {

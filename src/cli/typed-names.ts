@@ -3,12 +3,9 @@ import type { Command } from 'commander';
 import { typedName, unprefixedName } from '../protocol/index.ts';
 
 /** `given`: the arguments of an action. Their placeholders say which are names. */
-export function withTypedNames(
-  { registeredArguments }: Command,
-  given: readonly unknown[],
-): readonly unknown[] {
+export function withTypedNames(command: Command, given: readonly unknown[]): readonly unknown[] {
   return given.map((value, index) => {
-    const read = (typed: string) => argumentAs(registeredArguments[index]?.name(), typed);
+    const read = (typed: string) => argumentAs(command.registeredArguments[index]?.name(), typed);
     if (Array.isArray(value)) return value.map(read);
     return typeof value === 'string' ? read(value) : value;
   });

@@ -29,7 +29,9 @@ export function valueChange(
     comparedValue(to) + end,
     focused,
   ).split('\n');
-  const shown = lines.slice(0, linesMax).map((line) => `    ${shownLine(line)}`);
+  const shown = lines
+    .slice(0, linesMax)
+    .map((line) => `    ${safe(line.replaceAll('\t', '  '), lineCharactersMax)}`);
   const more = lines.length - shown.length;
   const rest = more > 0 ? [`    … ${count(more, 'more line')}: seedling-ctl get ${safe(name)}`] : [];
   return [`${from === null ? '+' : '~'} ${named}:`, ...shown, ...rest];
@@ -76,8 +78,4 @@ function sameBeginning(one: string, other: string): number {
   let length = 0;
   while (length < one.length && one[length] === other[length]) length += 1;
   return length;
-}
-
-function shownLine(line: string): string {
-  return safe(line.replaceAll('\t', '  '), lineCharactersMax);
 }

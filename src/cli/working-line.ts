@@ -36,11 +36,7 @@ export async function withWorkingLine(
 
 type ValuesOf = (name: string) => Promise<readonly ValueAnswer[]>;
 
-async function appLines(
-  { code }: CtlError,
-  command: Command,
-  valuesOf: ValuesOf,
-): Promise<readonly string[]> {
+async function appLines({ code }: CtlError, command: Command, valuesOf: ValuesOf) {
   const [typed] = argumentsCalled('app', command);
   if (typed === undefined) return [];
   const app = appOfParam(typed);
@@ -93,10 +89,8 @@ function isApp({ kind }: ValueAnswer): boolean {
   return kind === 'app';
 }
 
-function argumentsCalled(
-  placeholder: string,
-  { registeredArguments, processedArgs }: Command,
-): readonly string[] {
+function argumentsCalled(placeholder: string, command: Command): readonly string[] {
+  const { registeredArguments, processedArgs } = command;
   return registeredArguments.flatMap(
     (one, index) => (one.name() === placeholder && processedArgs[index]) || [],
   );

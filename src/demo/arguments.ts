@@ -40,17 +40,15 @@ export function parseArguments(argv: readonly string[]): ParsedArguments {
     throw error;
   }
   const { once = false, json = false, keep = false, dir = null, publishes, timeout } = command.opts<Given>();
-  return {
-    kind: 'run',
-    options: {
-      once,
-      json,
-      keep: keep || dir !== null,
-      directory: dir,
-      publishes,
-      stepMsMax: timeout * 1_000,
-    },
+  const options = {
+    once,
+    json,
+    keep: keep || dir !== null,
+    directory: dir,
+    publishes,
+    stepMsMax: timeout * 1_000,
   };
+  return { kind: 'run', options };
 }
 
 function createCommand(write: (text: string) => void): Command {

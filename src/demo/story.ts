@@ -53,11 +53,8 @@ async function gather({ leader, second, third }: Cast, report: Report): Promise<
 }
 
 /** Resolves with the milliseconds each of the timed changes took. */
-async function change(
-  { leader, second, third }: Cast,
-  report: Report,
-  publishes: number,
-): Promise<readonly number[]> {
+async function change(cast: Cast, report: Report, publishes: number): Promise<readonly number[]> {
+  const { leader, second, third } = cast;
   const all = [leader, second, third];
   report.why('The leader publishes a change, and every node verifies the signature and stores it.');
   await step(report, leader, setGreeting('kia ora'), all);

@@ -8,10 +8,7 @@ import { fileReason, orElse } from './file-reason.ts';
 import { withOpenFile } from './open-file.ts';
 
 /** Expands `~` and `~/…`, which shells leave alone in `--data-dir=~/grove` and in config files. */
-export function expandHome(
-  path: string,
-  environment: { readonly [name: string]: string | undefined },
-): string {
+export function expandHome(path: string, environment: NodeJS.Dict<string>): string {
   if (path !== '~' && !path.startsWith('~/')) return path;
   const home = homeDirectory(environment);
   if (home === null)
@@ -22,7 +19,7 @@ export function expandHome(
 }
 
 /** Null without `HOME` for a user id that has no account, as in a container. An empty `HOME` would mean the working directory. */
-export function homeDirectory({ HOME }: { readonly [name: string]: string | undefined }): string | null {
+export function homeDirectory({ HOME }: NodeJS.Dict<string>): string | null {
   if (HOME?.startsWith('/')) return HOME;
   return orElse(() => userInfo().homedir || null, null, 'ERR_SYSTEM_ERROR');
 }

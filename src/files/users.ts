@@ -6,10 +6,8 @@ export interface Owner {
   readonly gid: number;
 }
 
-export interface Account {
+export interface Account extends Owner {
   readonly name: string;
-  readonly uid: number;
-  readonly gid: number;
   readonly home: string;
 }
 

@@ -36,11 +36,8 @@ export async function reportMachines(
   if (broadcaster === null) recorder.detailed = true;
   await new Promise<void>((resolve) => clock.setTimeout(() => resolve(), seconds * 1_000));
   const records: Json[] = [];
-  for (
-    let number = Math.max(recorder.oldest, recorder.next - recordsMax);
-    number < recorder.next;
-    number += 1
-  ) {
+  const first = Math.max(recorder.oldest, recorder.next - recordsMax);
+  for (let number = first; number < recorder.next; number += 1) {
     const text = recorder.json(number);
     if (text !== null) records.push(JSON.parse(text) as Json);
   }

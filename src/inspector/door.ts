@@ -46,11 +46,8 @@ export function openMetricsDoor(
   options: Pick<DoorOptions, 'address' | 'log' | 'clock'>,
   load: () => Promise<Answering>,
 ): Promise<Door> {
-  return accept(
-    { ...options, hosts: [], tls: null },
-    { name: 'the server for metrics', flag: '--metrics ADDR:PORT' },
-    load,
-  );
+  const naming = { name: 'the server for metrics', flag: '--metrics ADDR:PORT' };
+  return accept({ ...options, hosts: [], tls: null }, naming, load);
 }
 
 /** Tests the page's address and certificate without listening, and returns the certificate. Throws `InspectorError`. */
@@ -108,11 +105,8 @@ function checkAddress({ address, tls }: Pick<DoorOptions, 'address' | 'tls'>): v
   );
 }
 
-function listen(
-  server: Server,
-  { address, tls, hosts, log }: DoorOptions,
-  { name, flag }: Naming,
-): Promise<string> {
+function listen(server: Server, options: DoorOptions, { name, flag }: Naming): Promise<string> {
+  const { address, tls, hosts, log } = options;
   const { ip, port } = splitAddress(address);
   return new Promise((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {

@@ -37,12 +37,8 @@ export async function answer(parts: AnswerParts): Promise<Answering> {
   const access = createAccess({ token, fingerprint, tls, hosts, now: () => clock.now() });
   const handle = createRoutes({ ...parts, access, assets: createAssets(findPage()) });
   const server = await createHttpServer(certificate, handle);
-  const feeds = serveFeeds({
-    broadcaster: subject.broadcaster ?? null,
-    remote: subject.remote,
-    clock,
-    access,
-  });
+  const { broadcaster = null, remote } = subject;
+  const feeds = serveFeeds({ broadcaster, remote, clock, access });
   server.on('upgrade', feeds.upgrade);
   return answering(server, () => feeds.close());
 }

@@ -156,11 +156,7 @@ function addTrial({ series }: Add, { rollout }: MetricValues): void {
   for (const state of runningTrial) trial.set({ state }, state === rollout.trial?.state ? 1 : 0);
 }
 
-function addNode(
-  { gauge }: Add,
-  { node, feeds }: MetricsParts,
-  { lagSeconds, busyShare }: MetricValues,
-): void {
+function addNode({ gauge }: Add, { node, feeds }: MetricsParts, values: MetricValues): void {
   const { connections, requestsInFlight } = node.numbers();
   gauge('grove_connections', 'QUIC connections, of members and of operators.', connections);
   gauge('grove_requests_in_flight', 'Requests of operators under way.', requestsInFlight);
@@ -170,8 +166,12 @@ function addNode(
     'Bytes that open pages of the inspector have not read yet.',
     feeds.waitingBytes,
   );
-  gauge('grove_event_loop_lag_seconds', 'How late a timer fired at this scrape.', lagSeconds);
-  gauge('grove_event_loop_busy_ratio', 'Share of the last whole 15 seconds with work to do.', busyShare);
+  gauge('grove_event_loop_lag_seconds', 'How late a timer fired at this scrape.', values.lagSeconds);
+  gauge(
+    'grove_event_loop_busy_ratio',
+    'Share of the last whole 15 seconds with work to do.',
+    values.busyShare,
+  );
 }
 
 function addCounts({ total }: Add, { node }: MetricsParts, { counts }: MetricValues): void {

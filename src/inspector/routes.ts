@@ -137,11 +137,8 @@ async function answerRequest({ parts, request, response }: Call, session: Sessio
   if (body === null) return refuseBody(response, bytesMax);
   const method = textField(body, 'method');
   const { methods = {} } = parts.subject;
-  if (
-    method !== null &&
-    !methodsHere(methods, parts.readOnly).includes(method) &&
-    methodsHere(methods, false).includes(method)
-  ) {
+  const isOffered = (readOnly: boolean) => method !== null && methodsHere(methods, readOnly).includes(method);
+  if (!isOffered(parts.readOnly) && isOffered(false)) {
     const message = `${method} changes the node, and this page is read-only`;
     return answerJson(response, 200, { error: { code: 'unauthorized', message } } satisfies OperatorAnswer);
   }

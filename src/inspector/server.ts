@@ -55,14 +55,8 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const bundle = () => collectBundle(node, clock);
   let door: Door;
   try {
-    door = await serve(options, token, {
-      identity,
-      answer,
-      methods: node.methods,
-      bundle,
-      broadcaster,
-      metrics,
-    });
+    const subject = { identity, answer, methods: node.methods, bundle, broadcaster, metrics };
+    door = await serve(options, token, subject);
   } catch (error) {
     stopWatching();
     throw error;

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readBytesUpTo } from '../files/index.ts';
+import { isCode, readBytesUpTo } from '../files/index.ts';
 import { decodeText } from '../text/index.ts';
 import { InspectorError } from './inspector-error.ts';
 
@@ -17,7 +17,7 @@ export function loadToken(dataDirectory: string): string {
   try {
     writeFileSync(path, `${randomBytes(32).toString('base64url')}\n`, { mode: 0o600, flag: 'wx' });
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') throw unusable(path, cause);
+    if (!isCode(cause, 'EEXIST')) throw unusable(path, cause);
   }
   const token = readToken(path);
   if (token !== null) return token;

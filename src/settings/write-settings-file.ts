@@ -1,14 +1,17 @@
 /** Writes the params and groups of a version as a file. Reading it gives exactly the same groups, kinds and values. */
 import { Document, Scalar, visit } from 'yaml';
-import { allValues, isFingerprint, isSealed, type ListRecord, readRecord } from '../protocol/index.ts';
-import type { Payload } from '../protocol/types.ts';
+import {
+  allValues,
+  groupedBy,
+  isFingerprint,
+  isSealed,
+  type ListRecord,
+  readRecord,
+} from '../protocol/index.ts';
+import type { Payload, Value } from '../protocol/types.ts';
 import { nameFinder } from '../text/index.ts';
 
-interface PlainParam {
-  readonly name: string;
-  readonly kind: string;
-  readonly value: string;
-}
+type PlainParam = Pick<Value, 'name' | 'kind' | 'value'>;
 
 interface Levels {
   readonly groups: readonly {
@@ -28,13 +31,10 @@ const recordEntriesMax = 8_000;
  */
 export function exportSettings(payload: Payload, filledByTokens: readonly string[] = []) {
   const unlisted = new Set(filledByTokens.map((name) => name.toLowerCase()));
-  const byLevel = new Map<string | undefined, PlainParam[]>();
-  for (const value of allValues(payload)) {
-    if (isSealed(value)) continue;
-    const level = byLevel.get(value.on) ?? [];
-    level.push(value);
-    byLevel.set(value.on, level);
-  }
+  const byLevel = groupedBy(
+    allValues(payload).filter((value) => !isSealed(value)),
+    ({ on }) => on,
+  );
   const nameOf = memberNames(payload);
   const groups = (payload.groups ?? []).map(({ name, members }) => ({
     name,

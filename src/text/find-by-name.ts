@@ -71,13 +71,8 @@ function withLabel<Known extends Named>(label: string, known: readonly Known[]):
 
 function notFound(label: string, known: readonly Named[]): Found<never> & { readonly ok: false } {
   const similar = known.filter((one) => foldCase(one.label).includes(foldCase(label)));
-  const nearest =
-    similar.length > 0
-      ? null
-      : didYouMean(
-          label,
-          known.map((one) => one.label),
-        );
+  const labels = known.map((one) => one.label);
+  const nearest = similar.length > 0 ? null : didYouMean(label, labels);
   if (nearest !== null)
     return { ok: false, isUnclear: false, problem: `no label here is "${label}" (${nearest})` };
   const hint = label === '' || similar.length === 0 ? '' : `; there is ${list(similar, 'and')}`;

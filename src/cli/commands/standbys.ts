@@ -6,10 +6,7 @@ import { addChangeOptions, type ChangeOptions, changeParams, memberHelp } from '
 import { type RecoveryOption, recoveryFor, tellUnheard } from './recovery-key.ts';
 
 export function addNextLeaderCommands(grove: CtlCommand, run: Run): void {
-  addStandbyCommands(
-    grove.command('standby').description('members that may take over when the leader is lost'),
-    run,
-  );
+  addStandbyCommands(grove, run);
   const handOver = grove
     .command('hand-over')
     .description('make another member the leader (leader only)')
@@ -22,7 +19,8 @@ export function addNextLeaderCommands(grove: CtlCommand, run: Run): void {
   addChangeOptions(handOver).action(run(handOverTo));
 }
 
-function addStandbyCommands(standby: CtlCommand, run: Run): void {
+function addStandbyCommands(grove: CtlCommand, run: Run): void {
+  const standby = grove.command('standby').description('members that may take over when the leader is lost');
   const add = standby
     .command('add')
     .description('let a member take over (leader only)')

@@ -15,7 +15,7 @@ import {
   templateFileBytesMax,
 } from '../../deploy/apps/rules/index.ts';
 import type { Installation } from '../../deploy/helper/index.ts';
-import { fileReason, isCode, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
+import { fileReason, orElse, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
 import { type Json, secretMark, sourceAdvice } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, refusal } from '../exit.ts';
@@ -213,11 +213,9 @@ async function compareFiles(
 }
 
 function readIfThere(path: string, bytesMax: number): Buffer | null {
-  try {
+  const read = () => {
     if (!statSync(path).isFile()) throw new Error('it is not a plain file');
     return withSafePath(path, (safe) => readBytes(safe, bytesMax));
-  } catch (error) {
-    if (isCode(error, 'ENOENT')) return null;
-    throw error;
-  }
+  };
+  return orElse(read, null, 'ENOENT');
 }

@@ -13,19 +13,6 @@ import { finishChange, finishShown } from '../rollouts/finish-change.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
 
-function addUndoCommand(parent: CtlCommand, run: Run): void {
-  const undo = parent
-    .command('undo')
-    .description('undo (roll back) what one version changed, and nothing else (leader only)')
-    .argument(
-      '[version]',
-      'the version, as `history` shows it (default: the newest that a person made)',
-      advisingRollback(wholeNumber),
-    )
-    .option('--dry-run', 'show what would change and publish nothing');
-  addGoingBackOptions(undo.examples('--wait', '19 --dry-run')).action(run(undoVersion));
-}
-
 function advisingRollback<Version>(parse: (text: string) => Version): (text: string) => Version {
   return (text) => {
     try {
@@ -51,7 +38,16 @@ async function undoVersion(
 }
 
 export function addUndoCommands(grove: CtlCommand, run: Run): void {
-  addUndoCommand(grove, run);
+  const undo = grove
+    .command('undo')
+    .description('undo (roll back) what one version changed, and nothing else (leader only)')
+    .argument(
+      '[version]',
+      'the version, as `history` shows it (default: the newest that a person made)',
+      advisingRollback(wholeNumber),
+    )
+    .option('--dry-run', 'show what would change and publish nothing');
+  addGoingBackOptions(undo.examples('--wait', '19 --dry-run')).action(run(undoVersion));
   const revert = grove
     .command('revert')
     .description('roll back to the values of an earlier version (leader only)')

@@ -41,14 +41,12 @@ function versionFinding({ version, uptime_secs, hostname }: NodeAnswers['status'
   const installed = packageVersion();
   const answers = `the node on ${hostname} answers: Grove ${version}, up ${spanText(uptime_secs * 1_000, 'fine')}`;
   if (version === installed) return good('node', answers);
-  return {
-    ...advice(
-      'node',
-      `${answers}; this seedling-ctl is of Grove ${installed}`,
-      'restart the node after an upgrade',
-    ),
-    node: 'restart',
-  };
+  return advice(
+    'node',
+    `${answers}; this seedling-ctl is of Grove ${installed}`,
+    'restart the node after an upgrade',
+    'restart',
+  );
 }
 
 function networkFindings(status: NodeAnswers['status']): readonly Finding[] {
@@ -102,14 +100,12 @@ function peerFindings(peers: NodeAnswers['peers']): readonly Finding[] {
   if (peers.length === 0) return [];
   const linked = peers.filter(({ connected }) => connected);
   const away = peers.filter(({ connected }) => !connected);
-  const errors = away.map((peer) => `${nameOf(peer)} (${peer.last_error ?? 'not met yet'})`);
+  const errors = away.map(
+    (peer) => `${peer.label ?? peer.fingerprint.slice(0, 12)} (${peer.last_error ?? 'not met yet'})`,
+  );
 
   const rest = away.length === 0 ? '' : `; without a link: ${fewOf(errors, namesMax)}`;
   const text = `${linked.length} of ${count(peers.length, 'other member')} linked${rest}`;
   // Not every pair of members has a link. `status` already reports a node without any link.
   return [linked.length > 0 ? good('links', text) : advice('links', text)];
-}
-
-function nameOf({ label, fingerprint }: NodeAnswers['peers'][number]): string {
-  return label ?? fingerprint.slice(0, 12);
 }

@@ -77,12 +77,8 @@ export async function hashSource(
     const bytes = encodeManifest({ kind, files });
     const manifest = readManifest(bytes);
     if (!manifest.ok) throw new Error(`it ${manifest.reason}`);
-    return {
-      pin: { sha256: hashOf(bytes), size: bytes.length },
-      manifest: manifest.value,
-      root,
-      ...contents,
-    };
+    const pin = { sha256: hashOf(bytes), size: bytes.length };
+    return { pin, manifest: manifest.value, root, ...contents };
   } catch (error) {
     reading.onRefusal(reasonOf(error));
     return null;

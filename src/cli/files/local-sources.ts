@@ -86,9 +86,7 @@ export async function readLocalSources(
   const guard = acceptsKeys ? null : keyGuard(file, [...sources.values()]);
   if (guard !== null) refusals.push(guard.message);
   if (refusals.length === 0) return [...sources.values()];
-  throw refusal(refusals.join('\n'), {
-    details: guard?.details,
-  });
+  throw refusal(refusals.join('\n'), { details: guard?.details });
 }
 
 function keyGuard(file: string, sources: readonly LocalSource[]) {

@@ -2,11 +2,8 @@
 import type { SharedFailure } from '../../deploy/rollouts/methods/results.ts';
 import { type Output, safeSentence } from '../output.ts';
 
-export function showFailure(
-  { line, style, defersFailures }: Output,
-  failure: SharedFailure,
-  printed = '',
-): void {
+export function showFailure(output: Output, failure: SharedFailure, printed = ''): void {
+  const { line, style, defersFailures } = output;
   if (defersFailures) return;
   const { text, cause, next, actions = [], cause_seq, way_back } = failure;
   const field = (name: string, value: string) =>

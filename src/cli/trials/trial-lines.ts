@@ -14,8 +14,6 @@ import {
 } from '../output.ts';
 import { furtherOutputs, showFailure } from '../rollouts/failure-lines.ts';
 
-type Failures = NonNullable<TrialAnswer['failures']>;
-
 /** The node's sentence about the trial, its members, and the operator's next step. */
 export function showTrial(output: Output, trial: TrialAnswer): void {
   const { state, text, next, note, outputs = [], failures = [] } = trial;
@@ -31,7 +29,7 @@ export function showTrial(output: Output, trial: TrialAnswer): void {
     for (const line of terminalText(lines).split('\n')) output.line(`    | ${line}`);
   }
   showWaves(output, trial);
-  showMembers(output, trial, failures, ['aborted', 'paused'].includes(state) ? headline : '');
+  showMembers(output, trial, ['aborted', 'paused'].includes(state) ? headline : '');
 }
 
 function emphasisOf(state: string): 'bad' | 'good' | 'strong' {
@@ -49,13 +47,9 @@ function showWaves(output: Output, { waves = [] }: TrialAnswer): void {
 }
 
 /** A row does not repeat a failure, or the reason that `headline` gives. */
-function showMembers(
-  output: Output,
-  { members }: TrialAnswer,
-  shownFailures: Failures,
-  headline: string,
-): void {
-  const explained = new Set(shownFailures.flatMap((failure) => labelsOf(failure.members)));
+function showMembers(output: Output, trial: TrialAnswer, headline: string): void {
+  const { members, failures = [] } = trial;
+  const explained = new Set(failures.flatMap((failure) => labelsOf(failure.members)));
   const reference = output.defersFailures ? 'see below' : 'see above';
   const rows = members
     .toSorted((left, right) => naturalOrder(left.label, right.label))

@@ -2,8 +2,7 @@
 import { nanoid } from 'nanoid';
 import { type GroveSystem, noticesOf, relayStateOf } from '../../../actors/index.ts';
 import type { Clock } from '../../ports/index.ts';
-import { isListed } from '../../protocol/index.ts';
-import type { RequestActor } from '../../protocol/types.ts';
+import { isListed, type RequestActor } from '../../protocol/index.ts';
 
 const everyMs = 10_000;
 const dialsMax = 3_600_000 / everyMs;

@@ -10,7 +10,6 @@ import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import { ownHostname } from '../../files/index.ts';
 import type { FeedBroadcaster } from '../../inspector/index.ts';
 import {
-  type AuthorisedKeys,
   type MethodOutcome,
   type OperatorServer,
   openAuthorisedKeys,
@@ -67,7 +66,14 @@ export function openOperators(options: OperatorOptions, parts: OperatorParts, op
   const { store, network, running, served, definitions, log, uptimeSeconds, broadcaster } = parts;
   const { endpoint, signer } = network;
   const { system, transport, apps } = running;
-  const keys = opened.add(openKeys(dataDir, store, log));
+  const keys = opened.add(
+    openAuthorisedKeys({
+      dataDirectory: dataDir,
+      store: store.operatorKeys,
+      localFingerprint: keepLocalKey(dataDir, store.care, log),
+      report: (problem) => log.warn({ problem }, 'authorized_keys'),
+    }),
+  );
   opened.add(suspendOutdatedCopy(system, store, keys, log));
   const feeds = offerFeeds(
     () => ({ dataDir, log, endpoint, system, served, operators: server, uptimeSeconds }),
@@ -109,20 +115,15 @@ const noConfiguration = refuse(
   'this node runs inside another program, which gives it its options: there is no config file to read again. To change them, call `close` and then `startNode`',
 );
 
-function openKeys(dataDir: string, store: DeployNodeStore, log: NodeLog): AuthorisedKeys {
-  return openAuthorisedKeys({
-    dataDirectory: dataDir,
-    store: store.operatorKeys,
-    localFingerprint: keepLocalKey(dataDir, store.care, log),
-    report: (problem) => log.warn({ problem }, 'authorized_keys'),
-  });
-}
-
 function surroundingsOf(options: OperatorOptions, { store, network: { endpoint }, running }: OperatorParts) {
   const { system, apps } = running;
+  const paths = (endpoint.narrowPaths ?? []).map(({ address, isCertain }) => ({
+    address,
+    is_certain: isCertain,
+  }));
   return {
     carriers: unusedCarriers(options, endpoint),
-    ...narrowPathsOf(endpoint),
+    ...(paths.length > 0 && { narrow_paths: paths }),
     ...(options.helper !== undefined && {
       helper: { socket: options.helper, is_silent: apps.system.helperState() === 'silent' },
     }),
@@ -138,9 +139,4 @@ function unusedCarriers({ quic = true, tcp = true }: OperatorOptions, { missing 
   const why = (name: 'quic' | 'tcp', isOn: boolean) =>
     isOn ? (missing.find(({ carrier }) => carrier === name)?.detail ?? null) : 'switched off';
   return { quic: why('quic', quic), tcp: why('tcp', tcp) };
-}
-
-function narrowPathsOf({ narrowPaths = [] }: Endpoint) {
-  const paths = narrowPaths.map(({ address, isCertain }) => ({ address, is_certain: isCertain }));
-  return paths.length === 0 ? {} : { narrow_paths: paths };
 }

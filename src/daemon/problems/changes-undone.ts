@@ -151,15 +151,7 @@ export async function dismissUndone(
   }
   if (row === undefined) {
     const aside = store.setAsideAt(name)?.version;
-    if (aside !== undefined)
-      return {
-        ok: true,
-        value: {
-          seq: aside.seq,
-          hash: aside.hash,
-          dismissed: false,
-        } satisfies Dismissed,
-      };
+    if (aside !== undefined) return dismissal(aside, false);
     const message = `no undone version has the hash ${name}: see \`undone\``;
     return { ok: false, reason: { code: 'not_found', message } };
   }
@@ -172,8 +164,9 @@ export async function dismissUndone(
   }
   store.noteReplaced({ ...row, state: 'closed', undone: null });
   system.tellDismissed();
-  return {
-    ok: true,
-    value: { seq: row.seq, hash: row.hash, dismissed: true } satisfies Dismissed,
-  };
+  return dismissal(row, true);
+}
+
+function dismissal({ seq, hash }: Pick<Dismissed, 'seq' | 'hash'>, dismissed: boolean) {
+  return { ok: true, value: { seq, hash, dismissed } satisfies Dismissed } as const;
 }

@@ -3,6 +3,7 @@
  * Source: `IPV6_V6ONLY` in ipv6(7), `uv__udp_bind` and `uv__tcp_bind` of libuv.
  */
 import { readFileSync } from 'node:fs';
+import { orElse } from '../../files/index.ts';
 import type { Problem } from '../../operator/index.ts';
 import { parseAddress, problemOf } from '../../protocol/index.ts';
 
@@ -15,15 +16,8 @@ export function ipv4Problems(listening: readonly string[]): readonly Problem[] {
   const addresses = listening.flatMap((text) => parseAddress(text) ?? []);
   const wildcard = addresses.find(({ family, kind }) => family === 6 && kind === 'unspecified');
   const hasIpv4 = addresses.some(({ family, kind }) => family === 4 && kind !== 'loopback');
-  if (wildcard === undefined || hasIpv4 || !isIpv6Only()) return [];
-  return [problemOf('no-ipv4', wildcard.port)];
-}
-
-function isIpv6Only(): boolean {
-  try {
-    return readFileSync(settingPath, 'utf8').trim() === '1';
-  } catch {
-    // Systems without this file have no such switch, and `[::]` accepts IPv4 and IPv6.
-    return false;
-  }
+  if (wildcard === undefined || hasIpv4) return [];
+  // Systems without this file have no such switch, and `[::]` accepts IPv4 and IPv6.
+  const isIpv6Only = orElse(() => readFileSync(settingPath, 'utf8').trim() === '1', false);
+  return isIpv6Only ? [problemOf('no-ipv4', wildcard.port)] : [];
 }

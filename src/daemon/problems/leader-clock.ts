@@ -12,11 +12,8 @@ const reportAgeMsMax = 6 * 60_000;
  * Whole seconds, negative when the leader's clock is behind; 0 when the difference is below the precision of this
  * measurement. Null on the leader, outside a grove, and while nothing can be said.
  */
-export function leaderClockAhead({
-  system,
-  store,
-  clock,
-}: Pick<ControlSources, 'system' | 'store' | 'clock'>): number | null {
+export function leaderClockAhead(parts: Pick<ControlSources, 'system' | 'store' | 'clock'>): number | null {
+  const { system, store, clock } = parts;
   const { membership } = system.supervisor.getSnapshot().context;
   if (membership === null || membership.role === 'leader') return null;
   const { leaderFingerprint: leader } = membership;

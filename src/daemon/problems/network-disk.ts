@@ -6,13 +6,11 @@ import { problemOf } from '../../protocol/index.ts';
 
 /** A problem until the next start, because the directory of a running node stays where it is. */
 export function networkDiskProblems(dataDir: string, log: NodeLog): readonly Problem[] {
-  let network: string | null;
   try {
-    ({ network } = diskOf(dataDir));
+    const { network } = diskOf(dataDir);
+    return network === null ? [] : [problemOf('network-disk', { dataDir, network })];
   } catch (error) {
     log.warn({ err: error }, 'the system does not say which file system the data directory is on');
     return [];
   }
-  if (network === null) return [];
-  return [problemOf('network-disk', { dataDir, network })];
 }

@@ -7,14 +7,10 @@ const shownMax = 10;
 /** Whoever is locked out by a mistake in the file cannot read the node's log either. */
 export function keysProblems(keys: AuthorisedKeys, revoked: readonly RevokedKey[] = []): readonly Problem[] {
   const mistakes = keys.problems().slice(0, shownMax);
+  const labels = keys.unconfirmed().map(({ label }) => label);
   return [
     ...mistakes.map((mistake) => problemOf('keys-file', mistake)),
-    ...unconfirmed(keys),
+    ...(labels.length === 0 ? [] : [problemOf('keys-unconfirmed', labels)]),
     ...revoked.slice(0, shownMax).map((key) => problemOf('key-legacy', key)),
   ];
-}
-
-function unconfirmed(keys: AuthorisedKeys): readonly Problem[] {
-  const labels = keys.unconfirmed().map(({ label }) => label);
-  return labels.length === 0 ? [] : [problemOf('keys-unconfirmed', labels)];
 }

@@ -37,11 +37,8 @@ export class UnlistedMembers {
   }
 
   // g[impl restore.unlisted]
-  problems({
-    system,
-    ownFingerprint,
-  }: Pick<ControlSources, 'system' | 'ownFingerprint'>): readonly Problem[] {
-    const { membership } = system;
+  problems(parts: Pick<ControlSources, 'system' | 'ownFingerprint'>): readonly Problem[] {
+    const { membership } = parts.system;
     if (membership?.role !== 'leader') return [];
     const unlisted = [...this.#strangers].filter(
       ([fingerprint, { atMs }]) =>
@@ -51,7 +48,7 @@ export class UnlistedMembers {
     if (last === undefined) return [];
     const [fingerprint, { address }] = last;
     const names = unlisted.map(([stranger]) => shortFingerprint(stranger)).join(', ');
-    return [problemOf('unlisted-members', names, { address, fingerprint, leader: ownFingerprint })];
+    return [problemOf('unlisted-members', names, { address, fingerprint, leader: parts.ownFingerprint })];
   }
 
   #note(fingerprint: string, address: string): void {

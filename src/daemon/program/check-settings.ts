@@ -15,12 +15,8 @@ interface Listener {
 }
 
 /** Words for the operator; null when nothing is wrong. */
-export async function startProblem({
-  listen,
-  tcp,
-  inspector,
-  metrics,
-}: Configuration): Promise<string | null> {
+export async function startProblem(configuration: Configuration): Promise<string | null> {
+  const { listen, tcp, inspector, metrics } = configuration;
   const links = listen.flatMap((text) => listenerAt('listen', text));
   const servers = [...listenerAt('inspect', inspector?.address), ...listenerAt('metrics', metrics)];
   for (const { setting, address } of [...links, ...servers]) {

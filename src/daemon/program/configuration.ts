@@ -8,9 +8,8 @@ import { join } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
 import { expandHome, readTextFile, safePath } from '../../files/index.ts';
-import { defaultDataDirectory, ownWords, packageVersion } from '../../operator/index.ts';
-import { assert, errorText, printable } from '../../protocol/index.ts';
-import type { Json } from '../../protocol/types.ts';
+import { defaultDataDirectory, type Environment, ownWords, packageVersion } from '../../operator/index.ts';
+import { assert, errorText, type Json, printable } from '../../protocol/index.ts';
 import {
   columnsDefault,
   didYouMean,
@@ -63,8 +62,6 @@ export class ConfigurationError extends Error {
 const settingsSchema = z.strictObject(
   Object.fromEntries(settingRows.map(({ name, schema }) => [name, schema.optional()])),
 ) as z.ZodType<GivenSettings>;
-
-type Environment = { readonly [name: string]: string | undefined };
 
 /** Throws `ConfigurationError`. */
 export function readConfiguration(
@@ -135,13 +132,8 @@ function readCommandLine(argv: readonly string[]): CommandLine {
   const { dataDir, config, check, newIdentity } = options;
   if (dataDir === '') throw new ConfigurationError('--data-dir names no directory');
   const task = { ...(check && { check }), ...(newIdentity && { newIdentity }) };
-  return {
-    dataDir,
-    config,
-    task,
-    warnings,
-    settings: gather(settingRows, (row) => fromOptions(row, options)),
-  };
+  const settings = gather(settingRows, (row) => fromOptions(row, options));
+  return { dataDir, config, task, warnings, settings };
 }
 
 /** The options of `seedlingd`, also for programs that write its manual and completions. */

@@ -5,7 +5,7 @@
  */
 import { constants, openSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
-import { isCode } from '../../files/index.ts';
+import { isCode, orElse } from '../../files/index.ts';
 import { formatTimestamp } from '../../protocol/index.ts';
 import { systemClock } from '../system-ports.ts';
 
@@ -124,12 +124,8 @@ class LineQueue {
 /** A terminal of its own, as a shell shares its one, and a stopped terminal (Ctrl-S) would stop the node. */
 function openWithoutWaiting(standard: number): number {
   const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = constants;
-  try {
-    return openSync(`/dev/fd/${standard}`, O_WRONLY | O_NONBLOCK | O_NOCTTY);
-  } catch {
-    // The terminal of another user: it can be written, and not opened.
-    return standard;
-  }
+  // The terminal of another user: it can be written, and not opened.
+  return orElse(() => openSync(`/dev/fd/${standard}`, O_WRONLY | O_NONBLOCK | O_NOCTTY), standard);
 }
 
 /** The same as a stream, for readable text on a terminal. */

@@ -77,7 +77,8 @@ export class FeedBroadcaster {
       options.clock,
       (actor, event) => {
         this.convergence.witness(actor, event);
-        if (this.#reading > 0 && event.type === '@xstate.snapshot') this.#noteChanged(actor);
+        if (this.#reading > 0 && event.type === '@xstate.snapshot')
+          for (const page of this.#pages) page.changed(actor.sessionId);
       },
       () => {
         if (this.#reading > 0) this.schedule();
@@ -193,10 +194,6 @@ export class FeedBroadcaster {
     this.#options.clock.clearTimeout(this.#timer);
     this.recorder.close();
     for (const page of [...this.#pages]) this.remove(page);
-  }
-
-  #noteChanged(actor: InspectedActor): void {
-    for (const page of this.#pages) page.changed(actor.sessionId);
   }
 
   #flush(): void {

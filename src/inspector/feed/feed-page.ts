@@ -10,6 +10,7 @@ import {
   convergencePublishesMax,
   type EventGap,
   type EventRecord,
+  type FeedChannel,
   type FeedFrame,
   type FeedRequest,
   feedCloseCodes,
@@ -140,14 +141,11 @@ export class FeedPage implements FeedReader {
 
   #subscribeConvergence(): void {
     this.#marks = [];
-    this.#send({
-      type: 'convergence',
-      now: this.#broadcaster.now(),
-      publishes: this.#broadcaster.convergence.publishes(),
-    });
+    const publishes = this.#broadcaster.convergence.publishes();
+    this.#send({ type: 'convergence', now: this.#broadcaster.now(), publishes });
   }
 
-  #unsubscribe(channel: 'events' | 'machines' | 'convergence'): void {
+  #unsubscribe(channel: FeedChannel): void {
     if (channel === 'convergence') this.#marks = null;
     if (channel === 'events') {
       this.#events?.close();

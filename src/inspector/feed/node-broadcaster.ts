@@ -5,7 +5,7 @@ import type { InspectedNode, InspectorLog } from '../inspected-node.ts';
 import { Rounds } from '../queries/rounds.ts';
 import { FeedBroadcaster } from './feed-broadcaster.ts';
 
-interface BroadcasterParts {
+export interface BroadcasterParts {
   readonly node: InspectedNode;
   readonly clock: Clock;
   readonly log: InspectorLog;

@@ -34,12 +34,7 @@ interface Admitted extends Pick<Open, 'session' | 'kind'> {
   readonly attach: (socket: WebSocket) => () => void;
 }
 
-export interface Feeds {
-  readonly upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
-  close(): void;
-}
-
-export function serveFeeds(parts: FeedParts): Feeds {
+export function serveFeeds(parts: FeedParts) {
   const { clock, access } = parts;
   const open = new Set<Open>();
   const server = new WebSocketServer({
@@ -86,7 +81,7 @@ export function serveFeeds(parts: FeedParts): Feeds {
   }
 
   return {
-    upgrade: (request, socket, head) => {
+    upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => {
       socket.on('error', () => socket.destroy());
       const judged = judgeUpgrade(request, parts);
       if ('status' in judged) refuseUpgrade(socket, judged.status);

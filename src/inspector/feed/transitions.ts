@@ -1,4 +1,6 @@
 /** A transition that was taken, by its place in the definition: state, event, and which candidate of that event. */
+
+import { memoized } from '../../protocol/index.ts';
 import type { TransitionTaken } from '../contract.ts';
 
 /** What is read of XState's transition definitions. */
@@ -14,18 +16,8 @@ interface InspectedState {
   readonly always?: readonly InspectedTransition[] | undefined;
 }
 
-const known = new WeakMap<InspectedTransition, TransitionTaken | null>();
-
 /** Null for what stands in no definition, such as the entry into the first state. */
-export function transitionTaken(transition: InspectedTransition): TransitionTaken | null {
-  const before = known.get(transition);
-  if (before !== undefined) return before;
-  const taken = find(transition);
-  known.set(transition, taken);
-  return taken;
-}
-
-function find(transition: InspectedTransition): TransitionTaken | null {
+export const transitionTaken = memoized((transition: InspectedTransition): TransitionTaken | null => {
   const { source, eventType, target = [] } = transition;
   const always = source.always ?? [];
   const candidates = always.includes(transition) ? always : (source.transitions.get(eventType) ?? []);
@@ -37,4 +29,4 @@ function find(transition: InspectedTransition): TransitionTaken | null {
     index,
     to: target.map(({ path }) => path.join('.')),
   };
-}
+});

@@ -1,9 +1,7 @@
 /** The difference between two answers to a query. `web/data/apply-patch.ts` is the other half. */
 
-import { isObject } from '../../protocol/index.ts';
+import { isObject, type JsonObject } from '../../protocol/index.ts';
 import type { Json, Patch } from '../contract.ts';
-
-type JsonObject = { readonly [name: string]: Json };
 
 /** Null when the two are equal. */
 export function makePatch(before: Json, after: Json): Patch | null {

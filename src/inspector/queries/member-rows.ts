@@ -3,14 +3,8 @@
 import type { MemberStatus } from '../../deploy/rollouts/methods/results.ts';
 import type { CategoryCounts, MemberRow, StatusCategory } from '../contract.ts';
 
-export function categoryOf({
-  state,
-  lost,
-  has_undone,
-  is_on_probation,
-  window_opens_at,
-  fetch,
-}: MemberStatus): StatusCategory {
+export function categoryOf(member: MemberStatus): StatusCategory {
+  const { state, lost, has_undone, is_on_probation, window_opens_at, fetch } = member;
   if (lost === true) return 'lost';
   if (state === 'failing' && has_undone === true) return 'undid';
   if (state === 'applying' && is_on_probation === true) return 'probation';

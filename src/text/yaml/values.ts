@@ -34,7 +34,7 @@ export class YamlValues {
     const found = nearest(this.#scalars, path);
     const isShown = found !== undefined && showsValue && path.at(-1) !== 'default_value';
     const written = isShown && found.length <= shownCharactersMax ? ` (it is \`${found}\`)` : '';
-    this.#file.report(nearest(this.#positions, path) ?? 0, shownPath(path), problem + written);
+    this.#file.report(this.offsetOf(path), shownPath(path), problem + written);
   }
 
   /** Warns of the value at `path`, which may have been meant differently. */
@@ -117,14 +117,9 @@ function keyOf(path: Path): string {
 
 /** `render[0].target`; `file` for the whole. */
 export function shownPath(path: Path): string {
-  const text = path.reduce<string>(
-    (before, part) =>
-      typeof part === 'number'
-        ? `${before}[${part}]`
-        : before === ''
-          ? String(part)
-          : `${before}.${String(part)}`,
-    '',
-  );
+  const text = path.reduce<string>((before, part) => {
+    if (typeof part === 'number') return `${before}[${part}]`;
+    return before === '' ? String(part) : `${before}.${String(part)}`;
+  }, '');
   return text === '' ? 'file' : text;
 }

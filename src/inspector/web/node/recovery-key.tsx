@@ -6,18 +6,13 @@ import {
   signRecovery,
 } from '../../../protocol/index.ts';
 import { status, succession } from '../data/node.ts';
-import { Field } from '../parts/field.tsx';
+import { Field, type FieldProps } from '../parts/field.tsx';
 import { useFileDrop } from '../parts/file-drop.ts';
-
-interface RecoveryKeyFieldProps {
-  readonly value: string;
-  readonly change: (text: string) => void;
-}
 
 /** A key file is a few lines: of anything longer only the beginning is read. */
 const fileBytesMax = 4_096;
 
-export function RecoveryKeyField({ value, change }: RecoveryKeyFieldProps) {
+export function RecoveryKeyField({ value, change }: Pick<FieldProps, 'value' | 'change'>) {
   const take = async (file: File | undefined): Promise<void> => {
     // A folder or a deleted file has no text, and then the field says that there is no key in it.
     if (file !== undefined)

@@ -31,7 +31,8 @@ function Params({ known }: { readonly known: StatusInGrove }) {
   // The editors need all values, whichever are listed.
   const isLoaded = valuesQuery.value.value !== null;
   const reading: Query<readonly Value[]> = on === undefined ? valuesQuery : query('/grove/params', { on });
-  const params = byName(reading.value.value ?? []);
+  const byName = groupedBy(reading.value.value ?? [], ({ name }) => name);
+  const params = [...byName].toSorted(([a], [b]) => naturalOrder(a, b));
   const found = params.filter(([name, values]) =>
     values.some(({ value, group, member }) => isFound(name, value, group ?? null, member?.label ?? null)),
   );
@@ -96,10 +97,6 @@ function Params({ known }: { readonly known: StatusInGrove }) {
       )}
     </View>
   );
-}
-
-function byName(values: readonly Value[]): readonly (readonly [string, readonly Value[]])[] {
-  return [...groupedBy(values, ({ name }) => name)].toSorted(([a], [b]) => naturalOrder(a, b));
 }
 
 /** Narrows the list to the values that one member or group has. The names are loaded when the field is first used. */

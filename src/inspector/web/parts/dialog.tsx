@@ -1,24 +1,15 @@
-/**
- * The browser's own modal dialog: it keeps the keyboard inside, closes on Escape and gives the focus back. The focus
- * begins in the first input field, or without fields on the first button, which is never a destructive one.
- */
-import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { InDialog } from './control-words.ts';
 import { Icon } from './icon.tsx';
-
-interface DialogProps {
-  readonly title: string;
-  readonly children: ComponentChildren;
-}
+import type { ViewProps } from './view.tsx';
 
 const firstToFill = ['input', 'textarea', 'select']
   .map((element) => `.dialog-content ${element}:not([readonly], [type="checkbox"], details:not([open]) *)`)
   .join(', ');
 const firstToPress = '.form-actions button:not(:disabled)';
 
-export function Dialog({ title, children }: DialogProps) {
+export function Dialog({ title, children }: Pick<ViewProps, 'title' | 'children'>) {
   const element = useRef<HTMLDialogElement>(null);
   const isGone = useRef(false);
   const id = useId();
