@@ -6,7 +6,6 @@ export type { FeedBroadcaster } from './feed/feed-broadcaster.ts';
 export { OperatorFeeds } from './feed/operator-feeds.ts';
 export type { InspectedNode, InspectorLog } from './inspected-node.ts';
 export { InspectorError } from './inspector-error.ts';
-export { measurePublishes } from './measured-control.ts';
 export { PublishTimes } from './publish-times.ts';
 export { serveRemotePage } from './remote-page.ts';
 export * from './server.ts';

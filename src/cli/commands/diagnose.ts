@@ -67,14 +67,10 @@ async function diagnoseGroup(
       const failure = isRefused ? answer.message : show(context, answer);
       if (failure !== null) output.line(safe(failure, messageCharactersMax));
       if (failure !== null && !(isRefused && answer.details?.cause === 'no-app')) failed.push(member.label);
-      members.push(
-        isRefused
-          ? {
-              ...member,
-              error: { code: answer.code, message: answer.message, details: answer.details ?? {} },
-            }
-          : answer,
-      );
+      if (isRefused) {
+        const { code, message, details = {} } = answer;
+        members.push({ ...member, error: { code, message, details } });
+      } else members.push(answer);
     }
   }
   output.result({ group: group.name, members });

@@ -90,11 +90,8 @@ async function knownKey(request: CommandContext['request'], name: string) {
   const found = findNamed(name, await request('/keys/list'), '`keys list`');
   if (found.ok) return found.value;
   const { code, message } = found.reason;
-  throw new CtlError(
-    exitCodes.refused,
-    code,
-    code === 'not_found' ? `${message}. A new key needs a label` : message,
-  );
+  const hint = code === 'not_found' ? '. A new key needs a label' : '';
+  throw new CtlError(exitCodes.refused, code, message + hint);
 }
 
 async function revoke(
