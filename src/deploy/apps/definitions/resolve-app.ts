@@ -26,6 +26,8 @@ export interface ResolvedApp {
   readonly problems: readonly AppProblem[];
 }
 
+type WithParams = Omit<ResolvedApp, 'problems'>;
+
 interface MemberValues {
   readonly values: ReadonlyMap<string, Value>;
   /** Null for a member that does not exist yet. */
@@ -38,18 +40,17 @@ export function resolveApp(definition: AppDefinition, member: MemberValues): Res
   const resolved = definition.params.map((param) =>
     resolveParam(param, definition.follow?.[param.name], member),
   );
-  const params = resolved.map(({ param }) => param);
+  const app = { definition, params: resolved.map(({ param }) => param) };
   const problems = resolved.flatMap(({ problem }) => problem ?? []);
-  const ofTemplates = templateProblems(definition, params);
+  const ofTemplates = templateProblems(app);
   // A template may fail only for the value that is lacking. Without an optional one, the member still writes its files.
   return {
-    definition,
-    params,
+    ...app,
     problems: [
       ...(problems.length > 0
         ? [...problems, ...ofTemplates.filter(({ code }) => code === 'false-section')]
-        : [...ofTemplates, ...addressProblems(definition, params)]),
-      ...sizeProblems(definition, params),
+        : [...ofTemplates, ...addressProblems(app)]),
+      ...sizeProblems(app),
       ...windowProblems(definition.window, member.values),
     ],
   };
@@ -92,17 +93,14 @@ export function withoutValue({ name, required, secret }: AppParam): string {
 
 // g[impl capacity.bounds]
 /** A raised capacity holds more than the kernel gives to one command. */
-function sizeProblems(definition: AppDefinition, params: readonly ResolvedParam[]): readonly AppProblem[] {
+function sizeProblems({ definition, params }: WithParams): readonly AppProblem[] {
   const bytes = params.reduce((sum, { value }) => sum + utf8Length(value ?? ''), 0);
   if (bytes <= hookValuesBytesMax || commandsOf(definition).length === 0) return [];
   const text = `its values have more than ${hookValuesBytesMax} bytes together, so its commands may not start: shorten them, or divide them among several apps`;
   return [{ code: 'refused-value', text }];
 }
 
-function addressProblems(
-  { confirm }: AppDefinition,
-  params: readonly ResolvedParam[],
-): readonly AppProblem[] {
+function addressProblems({ definition: { confirm }, params }: WithParams): readonly AppProblem[] {
   if (confirm?.http === undefined) return [];
   // An unknown value may be right, so a text that fits both a port and a path stands for it.
   const values = params.map(({ name, source, value }) => [name, source === 'unknown' ? '1' : value]);
@@ -120,10 +118,7 @@ const templatesOf = memoized(({ render, params }: AppDefinition) => {
   });
 });
 
-function templateProblems(
-  definition: AppDefinition,
-  params: readonly ResolvedParam[],
-): readonly AppProblem[] {
+function templateProblems({ definition, params }: WithParams): readonly AppProblem[] {
   const values: AppValues = Object.fromEntries(params.map(({ name, value }) => [name, value]));
   const masked = params.flatMap(({ name, source }) => (source === 'unknown' ? [name] : []));
   return templatesOf(definition).flatMap(({ target, template }): AppProblem[] => {

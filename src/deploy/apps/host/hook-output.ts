@@ -1,12 +1,9 @@
 /** Collects the output of one run: its beginning, its end, and the number of bytes between them. */
+
 import { hideForms, secretMark } from '../../../protocol/index.ts';
+import type { HookEnd } from '../../ports.ts';
 import { outputGap } from '../rules/index.ts';
 import { byteForms, fromBytesText, toBytesText } from './secret-bytes.ts';
-
-interface KeptOutput {
-  readonly output: string;
-  readonly outputTruncated: boolean;
-}
 
 export class HookOutput {
   readonly #halfMax: number;
@@ -29,7 +26,7 @@ export class HookOutput {
   }
 
   /** The kept output without `secrets`, even where a secret was cut by the limit. */
-  keep(secrets: readonly string[]): KeptOutput {
+  keep(secrets: readonly string[]): Pick<HookEnd, 'output' | 'outputTruncated'> {
     this.#mergeTail();
     const wanted = byteForms(secrets)
       .map((form) => withoutColours(form) || form)

@@ -14,11 +14,8 @@ export async function unitStanding(
   directory: string,
   request: UnitRequest,
 ): Promise<ActionOutcome<UnitRunState>> {
-  const isActive = await lstat(join(directory, `invocation:${request.unit}`)).then(
-    () => true,
-    () => false,
-  );
-  if (isActive) return { ok: true, result: 'runs' };
+  const link = await lstat(join(directory, `invocation:${request.unit}`)).catch(() => null);
+  if (link !== null) return { ok: true, result: 'runs' };
   const isKnown = await access(directory, constants.R_OK).then(
     () => request.wasRunning,
     () => false,

@@ -17,7 +17,8 @@ export function lineDiff(
   shown: (part: readonly DiffLine[]) => readonly DiffLine[] = (part) => part,
 ): string {
   const lines = compare(linesOf(from), linesOf(to));
-  const isNear = nearChanges(lines);
+  const isNear = (index: number) =>
+    lines.slice(Math.max(0, index - contextLines), index + contextLines + 1).some(({ sign }) => sign !== ' ');
   const parts: string[] = [];
   let part: DiffLine[] = [];
   const end = () => {
@@ -25,7 +26,7 @@ export function lineDiff(
     part = [];
   };
   for (const [index, line] of lines.entries()) {
-    if (isNear[index] === true) part.push(line);
+    if (isNear(index)) part.push(line);
     else if (part.length > 0) {
       end();
       parts.push('…');
@@ -51,14 +52,4 @@ function compare(from: string[], to: string[]): readonly DiffLine[] {
   return parts.flatMap(({ added, removed, value }) =>
     value.map((text): DiffLine => ({ sign: added ? '+' : removed ? '-' : ' ', text })),
   );
-}
-
-function nearChanges(lines: readonly DiffLine[]): readonly boolean[] {
-  const near = lines.map(() => false);
-  for (const [index, { sign }] of lines.entries()) {
-    if (sign === ' ') continue;
-    const last = Math.min(lines.length - 1, index + contextLines);
-    for (let other = Math.max(0, index - contextLines); other <= last; other += 1) near[other] = true;
-  }
-  return near;
 }
