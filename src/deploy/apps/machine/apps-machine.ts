@@ -11,7 +11,15 @@ import { stopChild, withoutLog } from '../../../../machines/failed-child.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
 import { appOfParam, type Refusal, refusalOf } from '../../../protocol/index.ts';
 import { appDelays, retryDelay } from './app-delays.ts';
-import { type AppGone, type AppSeed, type AppsToRegistry, type OffersToApps, type RegistryToApps, type SupervisorToApps, appsName } from './app-events.ts';
+import {
+  type AppGone,
+  type AppSeed,
+  type AppsToRegistry,
+  appsName,
+  type OffersToApps,
+  type RegistryToApps,
+  type SupervisorToApps,
+} from './app-events.ts';
 import { phaseMachine } from './phase-machine.ts';
 
 export interface AppsContext {

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { healingNote } from '../../../ports/index.ts';
 import type { Healing } from '../../../ports/store-care.ts';
 import { isParamKind, isSecretKind, type LostPart } from '../../../protocol/index.ts';
-import type { DeployStore, AppStore } from '../../ports.ts';
+import type { AppStore, DeployStore } from '../../ports.ts';
 import { lostAppsNote, type RecordedApp } from '../ports/recorded-app.ts';
 import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';
 

@@ -4,8 +4,8 @@ import type { NamedMember } from '../../../operator/settings/types.ts';
 import type { AppTrouble, FetchProgress, NextSteps, TextForm } from '../../../protocol/index.ts';
 import type { ReportedApps } from '../../../protocol/types.ts';
 import type { MemberMachine } from '../../apps/methods/fleet-results.ts';
+import type { MemberState, Outcome } from '../../rules.ts';
 import type { TrialState } from '../../trials/words/trial-state.ts';
-import type { Outcome, MemberState } from '../../rules.ts';
 
 /** One app's failure on all members where it has the same cause. `next` is the advice for the first member. */
 export interface SharedFailure extends NextSteps {
