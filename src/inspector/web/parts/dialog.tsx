@@ -1,3 +1,7 @@
+/**
+ * The browser's own modal dialog: it keeps the keyboard inside, closes on Escape and gives the focus back. The focus
+ * begins in the first input field, or without fields on the first button, which is never a destructive one.
+ */
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { InDialog } from './control-words.ts';
