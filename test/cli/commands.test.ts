@@ -192,7 +192,8 @@ describe('for a person', () => {
       '- banner (was mōrena)\npublished 1 change as version 8\n',
     );
     expect(await text('grove', 'revert', '4')).toBe('nothing differs\n');
-    expect((await run(['grove', 'apply', '-'], { stdin: JSON.stringify(asJson) })).exitCode).toBe(0);
+    const again = ['grove', 'apply', '-', '--accept', 'taken-back'];
+    expect((await run(again, { stdin: JSON.stringify(asJson) })).exitCode).toBe(0);
   });
 
   it('export escapes a direction override on a terminal, and keeps it for a file', async () => {

@@ -407,7 +407,7 @@ function skipPauses() {
   const clock = vi
     .spyOn(performance, 'now')
     .mockImplementation(() =>
-      isCalledBy(/rollouts\/wait\/|cli\/\w+\/\w+-watch\.ts/) ? pauses.totalMs : realNow(),
+      isCalledBy(/rollouts\/methods\/wait\/|cli\/\w+\/\w+-watch\.ts/) ? pauses.totalMs : realNow(),
     );
   const timers = vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms = 0, ...rest) => {
     if (!isCalledBy(/operator\/pause\.ts/)) return realTimeout(callback, ms, ...rest);

@@ -28,7 +28,9 @@ it('the inventory has the leader, and a member that is off', async () => {
   await site.close();
   expect(await leader.json('members', '--machines')).toEqual(rows);
   expect((await leader.attempt('members', '--machines')).stdout.split(release())).toHaveLength(3);
-  expect(knownReports(leader).known.get(leader.fingerprint)?.report).not.toHaveProperty('machine');
+  const ownReport = () => knownReports(leader).known.get(leader.fingerprint)?.report;
+  await soon(() => expect(ownReport()).toBeDefined());
+  expect(ownReport()).not.toHaveProperty('machine');
 });
 
 it.each([[['a', 'b', 'c', 1, 1, 1, 2 ** 52]], [['a', 'b', 7, 1, 1, 1, 1]], ['text'], [[]]])(

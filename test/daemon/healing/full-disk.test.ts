@@ -103,7 +103,7 @@ describe.runIf(canMount)('a member', () => {
     allow(files - ffree);
     const started = await start();
     await leader.run('set', 'release', '3');
-    await soon(() => expect(rowOf()?.problems).toEqual(['disk-full']));
+    await soon(() => expect(rowOf()?.problems).toEqual(['disk-full', 'disk-low']));
     allow(files);
     await expectBack(started, '3');
   });
