@@ -1,4 +1,6 @@
 /** `grove rollout`, and commands that wait for it. The members are real nodes, whose time passes when a test says so. */
+import { syncBuiltinESMExports } from 'node:module';
+import promisedTimers from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { failedOn } from '../../src/deploy/releases/methods/undo.ts';
@@ -403,22 +405,24 @@ function skipPauses() {
   // The connection to the node uses the same clock and timers, and must keep the real ones.
   const isCalledBy = (file: RegExp) =>
     file.test(new Error().stack?.split('\n').find((line) => line.includes('/src/')) ?? '');
-  const [realNow, realTimeout] = [performance.now.bind(performance), setTimeout];
+  const [realNow, realTimeout] = [performance.now.bind(performance), promisedTimers.setTimeout];
   const clock = vi
     .spyOn(performance, 'now')
     .mockImplementation(() =>
       isCalledBy(/rollouts\/methods\/wait\/|cli\/\w+\/\w+-watch\.ts/) ? pauses.totalMs : realNow(),
     );
-  const timers = vi.spyOn(globalThis, 'setTimeout').mockImplementation((callback, ms = 0, ...rest) => {
-    if (!isCalledBy(/operator\/pause\.ts/)) return realTimeout(callback, ms, ...rest);
+  const timers = vi.spyOn(promisedTimers, 'setTimeout').mockImplementation((ms = 0, ...rest) => {
+    if (!isCalledBy(/operator\/pause\.ts/)) return realTimeout(ms, ...rest);
     pauses.count += 1;
     pauses.totalMs += ms;
     pauses.longestMs = Math.max(pauses.longestMs, ms);
-    return realTimeout(callback);
+    return realTimeout(0, ...rest);
   });
+  syncBuiltinESMExports();
   onTestFinished(() => {
     clock.mockRestore();
     timers.mockRestore();
+    syncBuiltinESMExports();
   });
   return pauses;
 }
