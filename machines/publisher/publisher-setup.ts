@@ -1,7 +1,7 @@
 /** The setup of the publisher's chart: its guards, and the step behind each action. */
 import { setup } from 'xstate';
-import { publishQueueMax } from '../../src/protocol/index.ts';
-import { toSupervisor } from '../actor-of-node.ts';
+import { type PayloadVerified, publishQueueMax } from '../../src/protocol/index.ts';
+import { actorOfNode, toSupervisor, treeName } from '../actor-of-node.ts';
 import { expectType } from '../changes.ts';
 import { publisherDelays } from '../delays.ts';
 import type { PublisherToSupervisor } from '../events.ts';
@@ -42,7 +42,9 @@ const base = setup({
   delays: publisherDelays,
 });
 
-const { take, on } = interpreter(base).sendingTo<PublisherToSupervisor>(toSupervisor);
+const { take, on } = interpreter(base).routing<PublisherToSupervisor | PayloadVerified>(({ type }) =>
+  type === 'payload.verified' ? actorOfNode(treeName) : toSupervisor,
+);
 
 export const publisherSetup = base.extend({
   actions: {

@@ -1,7 +1,8 @@
-/** The steps of the publisher: pure functions from the context and an event to changes of the context and events for the supervisor. */
+/** The steps of the publisher: pure functions from the context and an event to changes of the context and events for other actors. */
 import {
   isLater,
   isListed,
+  type PayloadVerified,
   publishHearingsMin,
   publishQueueMax,
   refusalOf,
@@ -23,7 +24,7 @@ import {
 } from './publisher-context.ts';
 import type { PublishRequest, PublishStored, TermPublish } from './publisher-events.ts';
 
-type PublisherStep = Step<PublisherContext, PublisherToSupervisor>;
+type PublisherStep = Step<PublisherContext, PublisherToSupervisor | PayloadVerified>;
 type Requester = Pick<PublishRequest, 'requestId' | 'actor'>;
 
 export function enqueueFounding({ queue }: PublisherContext, found: Found): PublisherStep {
@@ -69,8 +70,16 @@ export function takeCurrentVersion(
   return current !== null && isLater(current, version) ? nothing : changing({ current: version, members });
 }
 
+// g[impl leader.send-first]
+/** The tree gets the stored payload first, so that members need not wait for the supervisor's step. */
 export function reportPublished(context: PublisherContext, stored: PublishStored): PublisherStep {
-  return sending(publishedOf(publishRequestOf(context), stored));
+  const { membership, patch, membersRemoved } = stored;
+  const offer = { version: membership.version, lineBytes: membership.lineBytes, patch };
+  const own = { linkId: null, fingerprint: context.ownFingerprint, boot: null };
+  return sending<PublisherContext, PayloadVerified | PayloadPublished>(
+    { type: 'payload.verified', ...own, offer, membersRemoved },
+    publishedOf(publishRequestOf(context), stored),
+  );
 }
 
 // g[impl leader.refusal]
@@ -85,14 +94,13 @@ export function reportUnchanged(context: PublisherContext): PublisherStep {
 /** The event that tells the supervisor of a published change. */
 export function publishedOf(
   { requestId, actor, change }: Requester & Partial<Pick<PublishRequest, 'change'>>,
-  { membership, patch, membersAdded, membersRemoved, paramsChanged, retries, setAside }: PublishStored,
+  { membership, membersAdded, membersRemoved, paramsChanged, retries, setAside }: PublishStored,
 ): PayloadPublished {
   return {
     type: 'payload.published',
     requestId,
     actor,
     membership,
-    patch,
     membersAdded,
     membersRemoved,
     paramsChanged,

@@ -6,7 +6,6 @@ import {
   type MemberCount,
   type MembershipSummary,
   memberLabelName,
-  type PayloadVerified,
   refusedPayloadMs,
 } from '../../src/protocol/index.ts';
 import type { RequestActor, Retry } from '../../src/protocol/types.ts';
@@ -88,8 +87,7 @@ function formerMembersOf({ membership, revoked, formerMembers }: SupervisorConte
   return revoked ? formerMembers : (membership?.members ?? []);
 }
 
-/** Takes the leader's own new payload into the context. The payload is already stored, so it may be sent to peers. */
-// g[impl leader.send-first]
+/** Takes the leader's own new payload into the context. The publisher has stored it and handed it to the tree. */
 export function takePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
   const { membership, actor } = event;
   return {
@@ -101,29 +99,12 @@ export function takePublished(context: SupervisorContext, event: PayloadPublishe
       ...bookAfter(context, event),
     },
     effects: [
-      { do: 'tree', event: verifiedOfPublished(context, event) },
       ...spread(context, event),
       ...fetchBack(context, event),
       { do: 'applier', event: { type: 'membership.changed', membership } },
       ...reportApplied(event, actor),
       ...reportReplaced(context, event),
     ],
-  };
-}
-
-/** The event that makes the tree broadcast the leader's own payload. */
-export function verifiedOfPublished(
-  { input }: SupervisorContext,
-  { membership: { version, lineBytes }, patch, membersRemoved }: PayloadPublished,
-): PayloadVerified {
-  const offer = { version, lineBytes, patch };
-  return {
-    type: 'payload.verified',
-    linkId: null,
-    fingerprint: input.ownFingerprint,
-    boot: null,
-    offer,
-    membersRemoved,
   };
 }
 

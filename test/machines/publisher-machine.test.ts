@@ -77,9 +77,16 @@ describe('a change', () => {
   const stored = { type: 'publish.stored', membership: next, patch, ...changes } as const;
 
   // g[verify leader.persist-then-speak]
-  it('is reported to the supervisor once the store has the payload', () => {
+  it('is offered, and then reported, once the store has the payload', () => {
     expect(publishing.rows).toEqual([publishes(request('a', { expectSeq: 42 }), membership)]);
     expect(said(step(publisherMachine, publishing.snapshot, stored).rows)).toEqual([
+      {
+        to: 'parent',
+        event: expect.objectContaining({
+          type: 'payload.verified',
+          offer: { version: next.version, lineBytes: next.lineBytes, patch },
+        }),
+      },
       {
         to: 'parent',
         event: {
@@ -87,7 +94,6 @@ describe('a change', () => {
           requestId: 'a',
           actor: operator,
           membership: next,
-          patch,
           ...changes,
         },
       },

@@ -160,9 +160,12 @@ function judgeAnswers(
   after: PublisherMemory,
   { event, rows }: PublisherHappening,
 ): void {
-  const said = to(rows, 'parent').map(
-    (answer) => `${answer.type} ${(answer as { requestId?: string }).requestId}`,
-  );
+  const sent = to(rows, 'parent');
+  const isOffered = sent[0]?.type === 'payload.verified';
+  demand(isOffered === (event.type === 'publish.stored'), 'only a stored payload is offered, and first');
+  const said = sent
+    .slice(Number(isOffered))
+    .map((answer) => `${answer.type} ${(answer as { requestId?: string }).requestId}`);
   const id = before.current?.id;
   const expected: { readonly [type: string]: string } = {
     'publish.stored': `payload.published ${id}`,

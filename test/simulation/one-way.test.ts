@@ -60,6 +60,7 @@ it('an inspector sees each message of the protocol with its sender and its recei
       'version: wire → peer',
       'candidate: peer → applier',
       'payload.verified: applier → tree',
+      'payload.verified: publisher → tree',
       'version: tree → wire',
       'hello: tree → wire',
       'peers: peer → wire',

@@ -114,7 +114,6 @@ export function published(membership: Membership, more: Partial<PayloadPublished
     requestId: 'p',
     actor: operator,
     membership,
-    patch: null,
     membersAdded: [],
     membersRemoved: [],
     paramsChanged: [],
@@ -201,18 +200,6 @@ export const dialLeader = {
 export const heldStill = (membership: Membership) => ({
   to: 'applier',
   event: { type: 'membership.changed', membership },
-});
-/** The event with which the tree learns of a newly published payload. */
-export const sentOn = ({ version, lineBytes }: Membership, fingerprint: string) => ({
-  to: 'tree',
-  event: {
-    type: 'payload.verified',
-    linkId: null,
-    fingerprint,
-    boot: null,
-    offer: { version, lineBytes, patch: null },
-    membersRemoved: [],
-  },
 });
 export const opened = (linkId: string, fingerprint: string, isKnown = false) => ({
   to: 'tree',

@@ -34,7 +34,6 @@ import {
   refusedRow,
   refusedWith,
   revoked,
-  sentOn,
   settled,
   stored,
   trust,
@@ -68,7 +67,6 @@ describe('founding', () => {
     const { groveId, leaderFingerprint: leader_fp } = membership;
     expect(value).toEqual({ member: 'leading' });
     expect(rows).toEqual([
-      sentOn(membership, own),
       { to: 'endpoint', event: { type: 'trust.set', members: [own], seq: 1 } },
       stored(membership),
       { to: 'dialLoop', event: { type: 'members.changed', members: [own], leads: true } },

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { leader } from '../../protocol/fixtures.ts';
 import { membershipOf, operator, second } from '../grove-fixtures.ts';
 import { step } from '../transition-rows.ts';
-import { applied, current, leadingLinked, linked, published, sentOn, stored } from './supervisor-cases.ts';
+import { applied, current, leadingLinked, linked, published, stored } from './supervisor-cases.ts';
 import { pair } from './with-links.ts';
 
 const { members } = current;
@@ -60,7 +60,6 @@ describe('a payload', () => {
     const led = { ...next, role: 'leader' as const };
     const { rows } = step(pair, leadingLinked, published(led, { paramsChanged: ['greeting'] }));
     expect(rows).toEqual([
-      sentOn(led, leader.fingerprint),
       stored(led),
       { to: 'applier', event: { type: 'membership.changed', membership: led } },
       {

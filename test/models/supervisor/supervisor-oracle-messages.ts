@@ -116,11 +116,7 @@ function payloadsDue(
       const out = Object.entries(next.links).filter(([, { fingerprint }]) =>
         event.membersRemoved.includes(fingerprint),
       );
-      return [
-        ...(event.type === 'payload.published' ? ['payload.verified'] : []),
-        ...out.map(([id]) => `link.revoked ${id}`),
-        'payload.stored',
-      ];
+      return [...out.map(([id]) => `link.revoked ${id}`), 'payload.stored'];
     }
     case 'payload.rejected': {
       const hears = ['joining', 'following', 'leading'].includes(before.life);
