@@ -226,6 +226,18 @@ it('has functions that a program can compare, replace and freeze', async () => {
 });
 
 // g[verify levels.together]
+it("calls a member's watcher before its other work on the version", async () => {
+  const [leader, member] = (await groveOf('north')) as [OperatedNode, OperatedNode];
+  const order: string[] = [];
+  member.control.subscribe(null, (delivery) => {
+    if (delivery.kind === 'event' && delivery.event.type === 'grove.payload-applied') order.push('event');
+    return true;
+  });
+  member.watch('flag', (value) => value && order.push(value));
+  await leader.request('/grove/params/set', { name: 'flag', value: 'on' });
+  await expect.poll(() => order.slice(-2)).toEqual(['on', 'event']);
+});
+
 it('makes a member a candidate for trials while it watches, in either form', async () => {
   const [leader, north, south] = (await groveOf('north', 'south')) as [
     OperatedNode,
