@@ -28,6 +28,15 @@ it('a rollback takes a hotfix, although staging had the next release before it',
   expect(await sites.wayBack()).toEqual(['H']);
 });
 
+it('a release that has run on the leader counts, also if the next one comes before its report', async () => {
+  sites.fields = { confirm: undefined, window: undefined };
+  await sites.deploy('L', own(1));
+  vi.spyOn(sites, 'settle').mockImplementation(() => sites.grove.advance(100));
+  for (const title of 'MN') await sites.deploy(title, own(1));
+  await sites.rollBack({ on: own(1) });
+  expect(sites.served.get(1)).toBe('M');
+});
+
 it('a rollback names the releases that it passes over, and the history says where one failed', async () => {
   sites.brokenOn.set('X', [3, 4]);
   await sites.deploy('T', 'sites', [3]);

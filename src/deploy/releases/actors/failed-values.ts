@@ -10,7 +10,6 @@ import {
   allValues,
   differenceOf,
   isSameValue,
-  type KnownReport,
   listedAppsOf,
   meaningOf,
   paramOfApp,
@@ -23,12 +22,13 @@ import {
   withOnly,
   withoutTrial,
 } from '../../../protocol/index.ts';
-import type { Payload, Value } from '../../../protocol/types.ts';
+import type { Payload, ReportFacts, Value } from '../../../protocol/types.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import { blamesAny, reportsWithTroubles, troublesOf } from '../../rollouts/rules/app-troubles.ts';
 import { digestIn } from '../../trials/actors/trial-memory.ts';
 import { type DigestedValue, isSameFailure } from '../../trials/rules/trial-notes.ts';
+import type { ReportSources } from './release-witnesses.ts';
 
 /** A value that had failed, outside a trial, when a version replaced it. */
 export type FailedInForce = DigestedValue & {
@@ -53,17 +53,19 @@ const earlierReadMax = 5;
 export function valueNotesAfter(
   ports: Ports,
   reports: RelayState['known'] | undefined,
+  { reportOf }: ReportSources,
   before: Payload | null,
   after: Payload,
 ): NoteChanges {
   if (before === null || reports === undefined) return {};
   const known = ports.store.note(failedValuesNote);
-  const troubled = reportsWithTroubles(reports).flatMap(([, { report }]) => blamedBy(report));
+  const asked = [before.leader_fp, ...reportsWithTroubles(reports).map(([fp]) => fp)];
+  const troubled = asked.flatMap((fp) => reportOf(fp)?.report ?? []).flatMap(blamedBy);
   const suspects = new Set([...known.map(({ name }) => name), ...troubled]);
   const replaced = gainedValues(after, before, suspects);
   if (replaced.length === 0) return {};
   const witnesses = before.members.flatMap(({ fp, label }) => {
-    const report = reports.get(fp)?.report;
+    const report = reportOf(fp)?.report;
     return report === undefined || report.seq > before.seq
       ? []
       : { fp, label, report, blamed: blamedBy(report) };
@@ -89,7 +91,7 @@ export function valueNotesAfter(
 }
 
 /** A release that fails says nothing about its values. */
-function blamedBy(report: KnownReport['report']): readonly string[] {
+function blamedBy(report: Pick<ReportFacts, 'seq' | 'apps'>): readonly string[] {
   return (report.apps.failing === 0 ? [] : troublesOf(report))
     .filter((one) => meaningOf(one).isFailure && !blamesAny(one, [paramOfApp(one.app)]))
     .flatMap(({ params = [] }) => params);

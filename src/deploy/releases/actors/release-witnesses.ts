@@ -1,6 +1,8 @@
 /** On the leader: which release of an app each member runs, or has failed with, by its last report. */
 
-import { type KnownReport, listedApp, listedAppsOf, type Payload } from '../../../protocol/index.ts';
+import type { Reporter } from '../../../../actors/gossip/reporter.ts';
+import type { Notices } from '../../../../actors/notice-board.ts';
+import { listedApp, listedAppsOf, type Payload, type ReportFacts } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 import { troublesOf } from '../../rollouts/rules/app-troubles.ts';
 import { type Witness, witnessOf } from '../../rollouts/rules/definition-outcome.ts';
@@ -9,7 +11,25 @@ import { reportedDefinitions } from './reported-definitions.ts';
 
 export interface ReportSources {
   readonly store: DeployStore;
-  readonly reportOf: (fingerprint: string) => KnownReport | undefined;
+  readonly reportOf: (fingerprint: string) => { readonly report: Omit<ReportFacts, 'lost'> } | undefined;
+}
+
+/** The leader's own signed report lags by a second or more, but a wait has seen its present facts. So these stand in for it. */
+export function presentReports(
+  store: DeployStore,
+  reporter: Reporter,
+  notices: Readonly<Notices>,
+): ReportSources {
+  const { membership, ownFingerprint } = notices.supervisor;
+  const hasApps = reporter.configs.size > 0 || store.apps.appsCount() > 0;
+  let own: ReturnType<ReportSources['reportOf']>;
+  const reportOf = (fingerprint: string) => {
+    if (fingerprint !== ownFingerprint || membership === null || !hasApps)
+      return notices.reports?.known.get(fingerprint);
+    own ??= { report: reporter.presentReport(membership.version, false) };
+    return own;
+  };
+  return { store, reportOf };
 }
 
 /** By fingerprint, without the members that do not have the app. */

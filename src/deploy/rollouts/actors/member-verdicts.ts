@@ -6,7 +6,7 @@ import { type Notices, noticesOf } from '../../../../actors/notice-board.ts';
 import type { PayloadCache } from '../../../../actors/payloads/payload-cache.ts';
 import type { supervisorMachine } from '../../../../machines/supervisor/supervisor-machine.ts';
 import type { Clock } from '../../../ports/index.ts';
-import { ByFingerprint, detailFields, type SavedRow } from '../../../protocol/index.ts';
+import { ByFingerprint, type SavedRow } from '../../../protocol/index.ts';
 import type { DeployResources } from '../../actors/resources.ts';
 import { type GroveVerdicts, judgeGrove } from '../rules/grove-verdicts.ts';
 import type { MemberEvidence } from '../rules/member-status.ts';
@@ -50,12 +50,11 @@ function judgeMembers(
     publishedMs: nowMs,
     changed: [],
   };
-  const { details, ...facts } = reporter.account(membership.version, degraded !== null);
   return judgeGrove({
     ownFingerprint,
     payload: current.payload,
     wanted: { newest, versions },
-    own: { ...facts, ...detailFields(details, Number.POSITIVE_INFINITY) },
+    own: reporter.presentReport(membership.version, degraded !== null),
     relay: notices.reports ?? { known: ByFingerprint.of([]), lost: [] },
     links: linksOf(notices),
     met: (fingerprint) => {
@@ -63,7 +62,7 @@ function judgeMembers(
       const seenMs = lastSeenAt === null ? null : reporter.beforeStart(lastSeenAt);
       return { seenMs, hasJoined: addresses.length > 0 || lastConnectedAt !== null };
     },
-    conflicts: details.conflicts,
+    conflicts: reporter.conflicts(),
     ...(membership.role === 'leader' && { dismissedLosses: reporter.dismissedLosses() }),
     startedMs,
     newLeaderMs: newTerm?.sinceMs ?? null,
