@@ -56,13 +56,10 @@ export async function foundAgain(
   parts: ControlSources,
   memberStates: ServedNode['memberStates'],
   actor: RequestActor,
-  {
-    from,
-    keepsLeader = false,
-    ...accepting
-  }: Omit<Extract<GroveCommand, { type: 'found-again' }>, 'type'> = {},
+  command: Extract<GroveCommand, { type: 'found-again' }>,
 ): Promise<SettledRequest> {
-  const leader = accepts(accepting, 'leader-heard') ? null : await heardLeader(parts, memberStates);
+  const { from, keepsLeader = false } = command;
+  const leader = accepts(command, 'leader-heard') ? null : await heardLeader(parts, memberStates);
   if (leader !== null) return leaderHeard(leader);
   const request = { requestId: nanoid(), actor, from, keepsLeader };
   const founded = await new Promise<SettledRequest>((resolve, reject) => {
@@ -72,10 +69,7 @@ export async function foundAgain(
   return founded;
 }
 
-function noteMembersBack(
-  parts: ControlSources,
-  back: readonly { readonly fingerprint: string }[] = [],
-): void {
+function noteMembersBack(parts: ControlSources, back: Joined['members_back'] = []): void {
   const seq = currentPayload(parts)?.seq;
   if (seq === undefined || back.length === 0) return;
   parts.store.keepNotes(
@@ -109,10 +103,7 @@ async function takeTurns(work: Iterator<void>): Promise<void> {
 
 // g[impl membership.found-again]
 /** The leader, if it is linked with this node or its reports arrive over other members. */
-async function heardLeader(
-  parts: ControlSources,
-  memberStates: ServedNode['memberStates'],
-): Promise<{ readonly label: string } | null> {
+async function heardLeader(parts: ControlSources, memberStates: ServedNode['memberStates']) {
   const payload = currentPayload(parts);
   const leader = payload?.members.find(({ fp }) => fp === payload.leader_fp);
   if (leader === undefined || leader.fp === parts.ownFingerprint) return null;

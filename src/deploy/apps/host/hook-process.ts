@@ -34,10 +34,7 @@ interface HookProcessOptions {
 
 export class HookProcess {
   readonly #run: HookRun;
-  readonly #clock: Clock;
-  readonly #mark: string;
-  readonly #searchPath: string | undefined;
-  readonly #gone: () => void;
+  readonly #options: HookProcessOptions;
   readonly #output = new HookOutput(hookOutputBytesMax);
   readonly #timers = new Set<unknown>();
   /** Null once nobody listens any more. */
@@ -56,10 +53,7 @@ export class HookProcess {
   constructor(run: HookRun, handler: HookHandler, options: HookProcessOptions) {
     this.#run = run;
     this.#handler = handler;
-    this.#clock = options.clock;
-    this.#mark = options.mark;
-    this.#searchPath = options.environment.PATH;
-    this.#gone = options.gone;
+    this.#options = options;
     this.#start(options);
   }
 
@@ -101,7 +95,9 @@ export class HookProcess {
       });
       child.once('exit', (code, signal) => this.#exited(code, signal));
       child.once('close', () => this.#closed());
-      this.#feed(child);
+      // Nothing to do when standard input is a file. A program need not read its input: EPIPE and ECONNRESET are its good right.
+      child.stdin?.on('error', () => child.stdin?.destroy());
+      child.stdin?.end(this.#run.stdin);
       this.#read(child);
       this.#after(this.#run.timeoutMs, () => this.#late());
     } catch (error) {
@@ -111,13 +107,6 @@ export class HookProcess {
       if (ownUmask !== null) process.umask(ownUmask);
       if (input !== null) closeSync(input);
     }
-  }
-
-  /** Nothing to do when standard input is a file. */
-  #feed({ stdin }: ChildProcess): void {
-    // A program need not read its input: EPIPE and ECONNRESET are its good right.
-    stdin?.on('error', () => stdin.destroy());
-    stdin?.end(this.#run.stdin);
   }
 
   #read(child: ChildProcess): void {
@@ -161,7 +150,7 @@ export class HookProcess {
 
   #kill(): void {
     this.#signalGroup('SIGKILL');
-    killMarked(this.#mark);
+    killMarked(this.#options.mark);
     this.#after(hookKillGraceMs, () => this.#abandon());
   }
 
@@ -182,7 +171,7 @@ export class HookProcess {
     this.#clearTimers();
     if (this.#isStopping) {
       this.#leftBehind = this.#signalGroup('SIGKILL');
-      this.#leftBehind = killMarked(this.#mark) > 0 || this.#leftBehind;
+      this.#leftBehind = killMarked(this.#options.mark) > 0 || this.#leftBehind;
     }
     this.#child.stdin?.destroy();
     this.#child.stdout?.resume();
@@ -196,7 +185,7 @@ export class HookProcess {
    */
   #closed(): void {
     this.#isClosed = true;
-    if (this.#isStopping || !this.#isGroupAlive()) this.#finish();
+    if (this.#isStopping || !this.#signalGroup(0)) this.#finish();
   }
 
   /** The program has exited and its output was read, so the run ends without waiting for background processes. */
@@ -209,8 +198,8 @@ export class HookProcess {
   #cannotStart(error: unknown): void {
     if (this.#isOver) return;
     const handler = this.#release();
-    handler?.cannotStart(startFailure(error, this.#run, this.#searchPath));
-    this.#gone();
+    handler?.cannotStart(startFailure(error, this.#run, this.#options.environment.PATH));
+    this.#options.gone();
   }
 
   #finish(): void {
@@ -224,7 +213,7 @@ export class HookProcess {
     };
     const handler = this.#release();
     handler?.ended(end);
-    this.#gone();
+    this.#options.gone();
   }
 
   #release(): HookHandler | null {
@@ -239,17 +228,13 @@ export class HookProcess {
   }
 
   /** Signals the process group. Returns whether it still had a process. */
-  #signalGroup(signal: NodeJS.Signals): boolean {
+  #signalGroup(signal: NodeJS.Signals | 0): boolean {
     const pid = this.#child?.pid;
     return pid !== undefined && signalQuietly(-pid, signal);
   }
 
-  #isGroupAlive(): boolean {
-    return this.#child?.pid !== undefined && signalQuietly(-this.#child.pid, 0);
-  }
-
   #after(delayMs: number, act: () => void): void {
-    const timer = this.#clock.setTimeout(() => {
+    const timer = this.#options.clock.setTimeout(() => {
       this.#timers.delete(timer);
       act();
     }, delayMs);
@@ -257,7 +242,7 @@ export class HookProcess {
   }
 
   #clearTimers(): void {
-    for (const timer of this.#timers) this.#clock.clearTimeout(timer);
+    for (const timer of this.#timers) this.#options.clock.clearTimeout(timer);
     this.#timers.clear();
   }
 }
