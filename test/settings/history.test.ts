@@ -1,5 +1,5 @@
 /** Finding an earlier commit in the history of a real leader, and going back to it. */
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
 import { expectToFollow, groveOf, type OperatedNode, payloadOf, restarted } from '../daemon/secret-nodes.ts';
 
@@ -39,6 +39,18 @@ it('the history of a param counts its own changes, and says when older ones exis
   expect(two.match(/^version/gm)).toHaveLength(2);
   const [, advice = ''] = /older changes exist: `seedling-ctl (.*)`/.exec(two) ?? [];
   expect(await leader.run(...advice.split(' '))).toMatch(/^version 2 .*one/s);
+});
+
+// g[verify store.scopes]
+it('the history of a param reads no version that has changed only others', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const set = (name: string, value: string) => leader.request('/grove/params/set', { name, value });
+  await set('day', 'one');
+  for (let count = 0; count < 20; count += 1) await set('count', String(count));
+  const reads = vi.spyOn(leader.served.store, 'history');
+  expect(await leader.json('history', 'day')).toMatchObject([{ seq: 2 }]);
+  expect(reads.mock.calls.length).toBeGreaterThan(0);
+  expect(reads.mock.calls.length).toBeLessThan(10);
 });
 
 // g[verify terms.numbers] g[verify store.publishers] g[verify store.messages]

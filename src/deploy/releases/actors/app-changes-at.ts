@@ -1,4 +1,4 @@
-/** The apps that a stored version has changed. */
+/** The params and apps that a stored version has changed. */
 import { appOfParam } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 
@@ -13,5 +13,5 @@ export function appChangesAt(store: DeployStore, seq: number) {
   if (scope === null || scope.previous.signature !== previous?.signature) return null;
   const apps = scope.places.flatMap(({ name }) => appOfParam(name) ?? []);
   const moved = [...scope.moved, ...scope.added];
-  return { apps, moved, movesMembers: moved.length > 0 };
+  return { places: scope.places, apps, moved, movesMembers: moved.length > 0 };
 }
