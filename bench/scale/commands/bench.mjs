@@ -29,7 +29,7 @@ export async function benchCommands({ groves, commands }, log) {
     name,
     ...data.flatMap(({ grove, [released]: earlier }) => [
       figure(grove[name]),
-      figure(grove[name] / earlier[name]),
+      figure(earlier[name] && grove[name] / earlier[name]),
     ]),
   ]);
   const sizes = groves.map(({ params, secrets, versions }) => `${params}, ${secrets} and ${versions}`);
