@@ -1,6 +1,7 @@
 /** The daemon's timers share wake-ups, and keep the promises of the clock port. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { coalescingTimers } from '../../src/daemon/coalescing-timers.ts';
+import { systemClock } from '../../src/daemon/system-ports.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 
 function open() {
@@ -45,4 +46,19 @@ it('the error of one timer is thrown, and the others still fire', () => {
   expect(() => clock.advance(1_000)).toThrow('broken');
   clock.advance(1);
   expect(fired).toEqual(['990 at 1000']);
+});
+
+it("a timer of a program's fake clock does not wait for a real one that is due at the same time", () => {
+  const now = vi.spyOn(performance, 'now').mockReturnValue(0);
+  const real = systemClock.setTimeout(() => {}, 60_000);
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => {
+    vi.useRealTimers();
+    now.mockRestore();
+    systemClock.clearTimeout(real);
+  });
+  const fire = vi.fn();
+  systemClock.setTimeout(fire, 60_000);
+  vi.advanceTimersByTime(60_000);
+  expect(fire).toHaveBeenCalledOnce();
 });
