@@ -76,7 +76,7 @@ export const long = {
     documentBytes: 16,
     settleMs: 1_000,
     loopback: { rounds: 2, warmUps: 20, publishes: 80, gapMs: 50 },
-    line: { rounds: 1, warmUps: 5, publishes: 300, gapMs: 50, link: { delayMs: 150, lossPercent: 3 } },
+    line: { rounds: 3, warmUps: 5, publishes: 100, gapMs: 50, link: { delayMs: 150, lossPercent: 3 } },
   },
   lines: {
     /** `delayMs` is half of the round trip, and the loss is that of each way. `thin` runs only when it is named. */

@@ -55,7 +55,6 @@ class Link:
     def __init__(self, delay_ms, loss_percent, kbits=float("inf"), queue_ms=0):
         self.delay, self.loss = delay_ms / 1_000, loss_percent / 100
         self.bytes_a_second, self.queue = kbits * 125, queue_ms / 1_000
-        self.chance = random.Random(1)
         self.busy_until = {}  # by destination
         self.sent_bytes = Counter()  # by destination
         self.waiting = []  # a heap of (when it is due, packet)
@@ -67,7 +66,8 @@ class Link:
         if starts - now > self.queue:
             return
         sent = self.busy_until[packet[DESTINATION]] = starts + len(packet) / self.bytes_a_second
-        if self.chance.random() >= self.loss:
+        # No fixed seed: every run of a program would meet the same losses, and repeat its luck.
+        if random.random() >= self.loss:
             heapq.heappush(self.waiting, (sent + self.delay, packet))
 
 
