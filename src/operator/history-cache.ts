@@ -46,11 +46,11 @@ export function cacheKeyOf(heads: readonly VersionHead[]): string {
 export function entryReader(
   store: GroveStore,
   entryOf: (version: StoredVersion, previous: StoredVersion | null) => Entry,
-): (beforeSeq?: number) => Entry | null {
+): (beforeSeq: number) => Entry | null {
   let previous: StoredVersion | null = null;
   const versionBefore = (beforeSeq: number) => store.history({ limit: 1, beforeSeq })[0] ?? null;
 
-  return (beforeSeq = Number.MAX_SAFE_INTEGER + 1) => {
+  return (beforeSeq) => {
     const heads = store.historyHeads({ limit: 2, beforeSeq });
     const cached = entries.get(store, cacheKeyOf(heads));
     if (cached !== undefined) return cached;

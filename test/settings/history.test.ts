@@ -1,4 +1,6 @@
 /** Finding an earlier commit in the history of a real leader, and going back to it. */
+import { join } from 'node:path';
+import Database from 'better-sqlite3';
 import { expect, it, vi } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
 import { expectToFollow, groveOf, type OperatedNode, payloadOf, restarted } from '../daemon/secret-nodes.ts';
@@ -51,6 +53,16 @@ it('the history of a param reads no version that has changed only others', async
   expect(await leader.json('history', 'day')).toMatchObject([{ seq: 2 }]);
   expect(reads.mock.calls.length).toBeGreaterThan(0);
   expect(reads.mock.calls.length).toBeLessThan(10);
+});
+
+it('the history of a param lists the change of a damaged version with the next one', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  for (const [value, name] of ['day', 'count', 'day', 'count', 'count', 'count'].entries())
+    await leader.request('/grove/params/set', { name, value: String(value) });
+  const database = new Database(join(leader.dataDir, 'grove.db'));
+  database.exec('UPDATE grove_versions SET payload = zeroblob(100) WHERE seq = 4');
+  database.close();
+  expect(await leader.json('history', 'day')).toMatchObject([{ seq: 5 }, { seq: 2 }]);
 });
 
 // g[verify terms.numbers] g[verify store.publishers] g[verify store.messages]
