@@ -53,7 +53,7 @@ const earlierReadMax = 5;
 export function valueNotesAfter(
   ports: Ports,
   reports: RelayState['known'] | undefined,
-  { reportOf }: ReportSources,
+  reportOf: ReportSources['reportOf'],
   before: Payload | null,
   after: Payload,
 ): NoteChanges {
