@@ -1,8 +1,8 @@
 /** `page`: serves the page of any node that the user's key may operate, on this machine. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { InvalidArgumentError } from 'commander';
+import { processClock } from '../../files/index.ts';
 import { packageVersion } from '../../operator/index.ts';
-import type { Clock } from '../../ports/index.ts';
 import { type CommandContext, endingWithReader } from '../context.ts';
 import { usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
@@ -64,7 +64,7 @@ async function serve(context: CommandContext, connection: PageConnection, port: 
   try {
     return await serveRemotePage({
       port,
-      clock,
+      clock: processClock,
       log: { warn: note, error: note },
       node: {
         request: async (method, params) => (await connection.client()).request(method, params),
@@ -80,13 +80,6 @@ async function serve(context: CommandContext, connection: PageConnection, port: 
     throw cause instanceof InspectorError ? usageError(cause.message, { cause }) : cause;
   }
 }
-
-const clock: Clock = {
-  setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
-  clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout | undefined),
-  now: () => Date.now(),
-  monotonicMs: () => performance.now(),
-};
 
 function portNumber(text: string): number {
   if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);

@@ -2,17 +2,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { processClock } from '../../files/index.ts';
 import { serveTrace } from '../../inspector/index.ts';
-import type { Clock } from '../../ports/index.ts';
 import type { JobFiles } from './job.ts';
-
-/** Of this process; the world's own clock has stopped by then. */
-const clock: Clock = {
-  setTimeout: (callback, delayMs) => setTimeout(callback, delayMs),
-  clearTimeout: (handle) => clearTimeout(handle as NodeJS.Timeout | undefined),
-  now: () => Date.now(),
-  monotonicMs: () => performance.now(),
-};
 
 /** The files of a run that is to be shown: a trace with changes of state, in a folder of its own unless one was named. */
 export function filesToShow(files: JobFiles): { readonly files: JobFiles; readonly remove: () => void } {
@@ -31,7 +23,7 @@ export async function showTrace(traceFile: string, address: string): Promise<voi
     process.stderr.write(`grove-sim: ${message} ${JSON.stringify(fields)}\n`);
   };
   const log = { warn: fault, error: fault };
-  const page = await serveTrace({ traceFile, address, hosts: [], tls: null, clock, log });
+  const page = await serveTrace({ traceFile, address, hosts: [], tls: null, clock: processClock, log });
   process.stderr.write(`The run is shown at ${page.signInUrl} until you interrupt this.\n`);
   await new Promise<void>((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve());
