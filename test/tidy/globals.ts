@@ -7,6 +7,7 @@ const kinds: { readonly [name: string]: Kind } = {
   'Date.now': 'clock',
   'new Date()': 'clock',
   'performance.now': 'clock',
+  processClock: 'clock',
   'node:perf_hooks': 'clock',
   setTimeout: 'timers',
   setInterval: 'timers',
@@ -26,6 +27,7 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/deploy/helper/seedling-helper.ts': ['clock', 'timers', 'environment'],
   // It hands the environment on to a child process, and reads nothing from it.
   'src/files/name-look-up.ts': ['environment'],
+  'src/files/process-clock.ts': ['clock', 'timers'],
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
   // Runs in a command or a program, and never among the actors.
