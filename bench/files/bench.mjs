@@ -47,10 +47,13 @@ const bothBuilds = (figures, name, read, atMost) => [
 ];
 
 const besideSsh = (target) => (directions) =>
-  Object.entries(directions).flatMap(([direction, { grove, ssh }]) => [
-    ...rows({ run: grove.seconds, 'ssh -C': ssh.seconds }, (subject) => `${direction}, ${subject} (s)`),
-    row(`${direction}, throughput ÷ ssh -C`, ssh.seconds / grove.seconds, target),
-    row(`${direction}, bytes ÷ ssh -C`, grove.bytes / ssh.bytes),
+  Object.entries(directions).flatMap(([direction, { ssh, ...carriers }]) => [
+    row(`${direction}, ssh -C (s)`, ssh.seconds),
+    ...Object.entries(carriers).flatMap(([carrier, { seconds, bytes }]) => [
+      row(`${direction}, run over ${carrier} (s)`, seconds),
+      row(`${direction} over ${carrier}, throughput ÷ ssh -C`, ssh.seconds / seconds, target),
+      row(`${direction} over ${carrier}, bytes ÷ ssh -C`, bytes / ssh.bytes),
+    ]),
   ]);
 
 const rowsOf = {

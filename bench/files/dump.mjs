@@ -1,4 +1,4 @@
-/** An SQL dump from a site and back to it, with `seedling-ctl run` and with `ssh -C`. Each has a line of its own, and both run at the same time. */
+/** An SQL dump from a site and back to it, with `seedling-ctl run` over each carrier and with `ssh -C`. Each has a line of its own, and all run at the same time. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { FieldNode } from '../field/field-node.mjs';
 import { joinAll, Kiosk, newFolder, rootOf, startLeader } from './kiosk.mjs';
-import { farPair } from './measures.mjs';
+import { carrierFlags, farPair } from './measures.mjs';
 import { startServers } from './over-ssh.mjs';
 import { startActivator } from './resting.mjs';
 
@@ -19,7 +19,9 @@ const words =
 export async function measureDump(machine, { bytes }) {
   const dump = join(newFolder(), 'records.sql');
   writeFileSync(dump, dumpOf(bytes));
-  const subjects = { grove: await startRun(farPair(machine)), ssh: await startSsh(farPair(machine)) };
+  const subjects = { ssh: await startSsh(farPair(machine)) };
+  for (const [carrier, flags] of Object.entries(carrierFlags))
+    subjects[carrier] = await startRun(farPair(machine), flags);
   const figures = { dump: {}, restore: {} };
   const measure = async ([subject, { near, far, prefix }]) => {
     const copy = join(newFolder(), 'copy');
@@ -43,14 +45,14 @@ export async function measureDump(machine, { bytes }) {
   return figures;
 }
 
-async function startRun([near, far]) {
+async function startRun([near, far], flags) {
   const { folder, key, commands } = new Kiosk();
   const env = { SEEDLING_HELPER: join(folder, 'helper'), SEEDLING_APP_SIGNERS: join(folder, 'app-signers') };
   const [leader, site] = [await startLeader(near), new FieldNode(far, false, { env })];
   await site.ask(...commands.trust);
   writeFileSync(join(folder, 'allow-run'), '');
   await startActivator('grove', env);
-  await joinAll(leader, [site]);
+  await joinAll(leader, [site], flags);
   const ctl = [process.execPath, join(rootOf('grove'), 'dist/src/cli/seedling-ctl.cjs')];
   const options = ['--data-dir', leader.dataDirectory, '--on', site.fingerprint, '--key', key];
   return { near, far, prefix: [...ctl, 'run', ...options, '--'] };
