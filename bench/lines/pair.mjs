@@ -110,7 +110,7 @@ async function comesTrue(condition) {
 }
 
 async function repeatFor(durationMs, step) {
-  for (const endsAt = performance.now() + durationMs; performance.now() < endsAt; ) await step();
+  for (const endsAt = performance.now() + durationMs; performance.now() < endsAt;) await step();
 }
 
 async function stopPair() {

@@ -97,7 +97,7 @@ async function upload(stream, bytes, chunkBytes) {
 }
 
 async function readBytes(stream, count) {
-  for (let got = 0; got < count; ) {
+  for (let got = 0; got < count;) {
     const bytes = await stream.read();
     if (bytes === null) throw new Error('the stream ended early');
     got += bytes.length;

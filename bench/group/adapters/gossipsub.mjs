@@ -4,7 +4,6 @@
  * lifted: the five inbound connections a second for each host, and the score for sharing an address.
  * A late ping ends no connection: on a bad line that would end every long transfer.
  */
-import './with-resolvers.mjs';
 import { gossipsub } from '@libp2p/gossipsub';
 import { identify } from '@libp2p/identify';
 import { noise } from '@libp2p/noise';
