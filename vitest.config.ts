@@ -32,7 +32,7 @@ const leftOut = process.env.LONG_RUN === '1' ? [] : testsIn('**/long');
 /** For workers that run nodes themselves. V8 collects and compiles less, because the other workers leave no processor free for that. */
 const engineFlags = [
   youngFlag,
-  // A larger young generation is no faster on Node 20, and each `spawn` copies the worker's page tables.
+  // Not larger, because each `spawn` copies the worker's page tables.
   '--min-semi-space-size=16',
   '--max-semi-space-size=16',
   '--no-parallel-scavenge',

@@ -175,16 +175,8 @@ function releaseIn(directory, source) {
     Number(new RegExp(`#define NODE_${part}_VERSION (\\d+)`).exec(header)?.[1] ?? 0),
   );
   const version = `${major}.${minor}.${patch}`;
-  const isSupported = major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19);
-  if (!isSupported)
-    throw new NodeRefused(
-      `${source} has Node ${version}, and Grove needs 22.12 or newer, or 20.x from 20.19`,
-    );
-  // A package's SQLite is compiled against this Node's headers. See https://github.com/nodejs/node/issues/65446
-  if (major === 24 && minor >= 19 && minor <= 21)
-    throw new NodeRefused(
-      `${source} has Node ${version}. SQLite that is compiled for Node 24.19 to 24.21 aborts the process: take another release, such as ${nodeVersion}`,
-    );
+  if (major < 26 || (major === 26 && minor < 1))
+    throw new NodeRefused(`${source} has Node ${version}, and Grove needs 26.1 or newer`);
   return { directory, version, processor };
 }
 

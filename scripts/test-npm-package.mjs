@@ -3,31 +3,28 @@
  * `npm run test:npm-package`: installs this commit with the commands of docs/embedding.md under each supported npm, each time as a
  * plain user in an empty home. Run as root it becomes the user nobody. Then that user runs the README's commands for a fresh clone.
  *
- * Where no prebuilt better-sqlite3 can be fetched, npm compiles it for each installation. To compile it once for each Node, set
- * `CC='ccache gcc' CXX='ccache g++'`, and `CCACHE_DIR` to a directory that the user can write.
+ * The part `cure` compiles SQLite, and so needs Python 3, make and a C++ compiler.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { newestNodeCommand } from './newest-node.mjs';
 import { PageBlocks } from './package-tests/page-blocks.mjs';
 import { simulationExample } from './simulation-example.mjs';
 
 /** @typedef {{ readonly [name: string]: string }} Variables */
 
-const usage = `npm run test:npm-package -- [--npm 12]... [--node DIR] [PART...]
-  --npm 12     the release of npm for the installations (default: 10, 11 and 12)
-  --node DIR   for npm 12, a Node 22 or newer in DIR/bin (default: this Node if it is new enough, else one that micromamba fetches)
+const usage = `npm run test:npm-package -- [--npm 12]... [PART...]
+  --npm 12     the release of npm for the installations (default: 11 and 12)
   file         installs the file of npm pack into a project, and runs the test of docs/simulation.md there
   git          installs a git URL into a project
   global       installs the programs alone
-  cure         installs without SQLite's binary, and runs the command that the error names
+  cure         removes SQLite's binaries, and runs the command that the error names
   clone        the README's commands in a fresh clone, with this machine's npm`;
 const example = `import { startNode } from 'grove-node';
 const node = await startNode({ dataDir: './node', listen: ['127.0.0.1:0'] });
@@ -41,7 +38,7 @@ const isRoot = process.getuid?.() === 0;
 
 const { values: options, positionals } = parseArgs({
   allowPositionals: true,
-  options: { npm: { type: 'string', multiple: true, default: ['10', '11', '12'] }, node: { type: 'string' } },
+  options: { npm: { type: 'string', multiple: true, default: ['11', '12'] } },
 });
 const installations = { file: tryFile, git: tryGit, global: tryGlobal, cure: tryCure };
 if (positionals.some((part) => part !== 'clone' && !Object.hasOwn(installations, part))) {
@@ -93,7 +90,7 @@ function tryFile(user) {
   checkPrograms(user);
   checkImport(user);
   writeFileSync(join(user.cwd, 'gossip.test.mts'), simulationExample);
-  run(user, 'npm install --ignore-scripts typescript @types/node@20');
+  run(user, 'npm install --ignore-scripts typescript @types/node@26');
   run(user, 'tsc --strict --module nodenext --types node gossip.test.mts');
   assert.match(run(user, 'node --test --test-reporter=tap gossip.test.mjs'), /^# pass 1$/m);
 }
@@ -112,15 +109,11 @@ function tryGit(user) {
 function tryGlobal(user) {
   run(user, `export npm_config_prefix=$HOME\n${documented('the programs alone')}`);
   checkPrograms(user);
-  run(user, 'rm -r lib/node_modules/grove-node/node_modules/better-sqlite3/build');
-  run(user, cureOf(user, 'seedlingd --data-dir node --listen 127.0.0.1:0'));
-  checkPrograms(user);
 }
 
 /** @param {User} user */
 function tryCure(user) {
-  const blocksScripts = Number.parseInt(run(user, 'npm --version'), 10) >= 12;
-  run(user, `npm init --yes; npm install ${blocksScripts ? '' : '--ignore-scripts'} ./grove-node-*.tgz`);
+  run(user, 'npm init --yes; npm install ./grove-node-*.tgz; rm -r node_modules/better-sqlite3/prebuilds');
   run(user, cureOf(user, 'node example.mjs'));
   checkImport(user);
 }
@@ -168,7 +161,7 @@ function checkImport(user) {
 }
 
 /**
- * Returns the variables that select this release of npm, and a Node on which it runs.
+ * Returns the variables that select this release of npm.
  *
  * @param {string} release
  * @returns {Variables}
@@ -176,12 +169,7 @@ function checkImport(user) {
 function fetchNpm(release) {
   const prefix = join(place, `npm-${release}`);
   prepare('npm', 'install', '--loglevel=error', '--no-audit', '--prefix', prefix, `npm@${release}`);
-  const npm = join(prefix, 'node_modules/.bin');
-  const isNodeNewEnough = options.node === undefined && Number.parseInt(process.versions.node, 10) >= 22;
-  if (Number.parseInt(release, 10) < 12 || isNodeNewEnough) return { PATH: npm };
-  const node = resolve(options.node ?? join(prefix, 'node'));
-  if (options.node === undefined) prepare(...newestNodeCommand(node));
-  return { PATH: `${npm}:${node}/bin`, npm_config_nodedir: node };
+  return { PATH: join(prefix, 'node_modules/.bin') };
 }
 
 async function tryClone() {
@@ -248,9 +236,7 @@ function newUser(tools = {}) {
   const home = mkdtempSync(join(place, 'home-'));
   giveToUser(home);
   const passedOn = Object.entries(process.env).filter(([name]) =>
-    /^(?:https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS|npm_config_nodedir|CC|CXX|CFLAGS|CXXFLAGS|CCACHE_\w+)$/i.test(
-      name,
-    ),
+    /^(?:https?_proxy|no_proxy|NODE_EXTRA_CA_CERTS|npm_config_nodedir)$/i.test(name),
   );
   const path = [
     `${home}/node_modules/.bin`,

@@ -4,7 +4,7 @@
  * network of their own, so nothing reaches another machine, and port 7891 may be taken here.
  *
  * It needs root, and on Debian for x64:
- *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev gnupg lintian g++-aarch64-linux-gnu libatomic1-arm64-cross qemu-user-static
+ *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev gnupg lintian binutils-aarch64-linux-gnu libstdc++6-arm64-cross libatomic1-arm64-cross qemu-user-static
  * The first run fetches Debian and compiles SQLite; both are kept in node_modules/.cache/packages.
  */
 import assert from 'node:assert/strict';

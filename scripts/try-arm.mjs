@@ -4,23 +4,20 @@
  * and three nodes on Arm form a grove with one on this machine and follow it.
  *
  * It needs, on Debian or Ubuntu on x64:
- *   apt-get install qemu-user-static g++-aarch64-linux-gnu libatomic1-arm64-cross
- * and the npm registry, for Node itself. The first run compiles SQLite, which takes some minutes; what it made is kept,
- * also for the packages, in node_modules/.cache/packages.
+ *   apt-get install qemu-user-static libstdc++6-arm64-cross libatomic1-arm64-cross
+ * and the npm registry, for Node itself, which is kept in node_modules/.cache/packages.
  */
 import { execFile, execFileSync, spawn } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { copyInstallation } from './copy-installation.mjs';
 import { testCopyOfNode } from './node-release.mjs';
-import { compilerPrefixes, compileSqlite } from './packaged-modules.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const libraries = `/usr/${compilerPrefixes.arm64}`;
+const libraries = '/usr/aarch64-linux-gnu';
 /** An emulated node takes seconds for what takes a moment here, and minutes on a busy machine. */
 const deadlineMs = 30 * 60_000;
 /** The exit code of `seedling-ctl` when a node does not answer. */
@@ -33,16 +30,9 @@ const children = [];
 checkNeeds();
 const armNode = await testCopyOfNode('arm64');
 const emulated = ['qemu-aarch64-static', '-L', libraries, join(armNode.directory, 'bin/node')];
-const compiled = compileSqlite(armNode);
 execFileSync(process.execPath, [join(root, 'scripts/build.mjs'), '--if-stale'], { stdio: 'inherit' });
 const place = mkdtempSync(join(tmpdir(), 'grove-arm-'));
-const installation = join(place, 'installation');
-const programs = copyInstallation(installation, ['better-sqlite3']);
-const sqlite = join(installation, 'node_modules/better-sqlite3');
-for (const part of ['lib', 'package.json'])
-  cpSync(join(root, 'node_modules/better-sqlite3', part), join(sqlite, part), { recursive: true });
-mkdirSync(join(sqlite, 'build/Release'), { recursive: true });
-cpSync(compiled, join(sqlite, 'build/Release/better_sqlite3.node'));
+const programs = join(root, 'dist/src');
 try {
   await Promise.all([tryCommandLine(), trySimulation(), tryGrove()]);
 } finally {
@@ -54,7 +44,7 @@ process.exit(0);
 function checkNeeds() {
   const missing = [
     ['qemu-user-static', '/usr/bin/qemu-aarch64-static'],
-    ['g++-aarch64-linux-gnu', `/usr/bin/${compilerPrefixes.arm64}-g++`],
+    ['libstdc++6-arm64-cross', `${libraries}/lib/libstdc++.so.6`],
     ['libatomic1-arm64-cross', `${libraries}/lib/libatomic.so.1`],
   ].filter(([, file]) => !existsSync(file ?? ''));
   if (missing.length === 0) return;

@@ -3,12 +3,7 @@ import { isLinkedWithAll, missesLinks, worthDialling } from '../../src/protocol/
 import type { DialContext } from './dial-context.ts';
 
 export type DialActivity =
-  | 'dialling'
-  | 'content'
-  | 'awaitingRound'
-  | 'resting'
-  | 'savingTraffic'
-  | 'withoutAddresses';
+  'dialling' | 'content' | 'awaitingRound' | 'resting' | 'savingTraffic' | 'withoutAddresses';
 
 /** A cache: several guards ask about one context, and a hub's address book has thousands of rows. */
 const known = new WeakMap<DialContext, DialActivity>();

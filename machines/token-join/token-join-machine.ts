@@ -37,10 +37,7 @@ export type TryFailed = {
 };
 
 export type TokenJoinEvent =
-  | TokenReading
-  | TryFailed
-  | { readonly type: 'token.admitted' }
-  | { readonly type: 'token.joined' };
+  TokenReading | TryFailed | { readonly type: 'token.admitted' } | { readonly type: 'token.joined' };
 
 export interface TokenWarning {
   /** `retry` goes only to the log. The other warnings must reach a program that has no log too. */

@@ -28,7 +28,7 @@ export async function withFileContent<Result>(
     const { size } = fstatSync(file);
     const chunks = function* (start = 0, end = size) {
       const last = Math.min(end, size);
-      for (let position = start; position < last; ) {
+      for (let position = start; position < last;) {
         const chunk = Buffer.allocUnsafe(Math.min(chunkBytesMax, last - position));
         const length = readSync(file, chunk, 0, chunk.length, position);
         if (length === 0) throw new Error(`${path} became shorter while it was read`);

@@ -360,12 +360,7 @@ export interface ReachedMark {
 // ── Queries that only the page has. They say about thousands of members what fits on a screen. ─────────────────────────────
 
 export type PageQuery =
-  | '/page/standing'
-  | '/page/members'
-  | '/page/names'
-  | '/page/tokens'
-  | '/page/links'
-  | '/page/former';
+  '/page/standing' | '/page/members' | '/page/names' | '/page/tokens' | '/page/links' | '/page/former';
 
 /** How a member stands, worst first. Finer than `MemberStatus.state`: `lost` is off, `undid` failing, `probation` and `window` applying, `follows` up to date. */
 export const statusCategories = [

@@ -97,7 +97,7 @@ export async function serveMetrics(
   }
 }
 
-/** At the start, because the first request may come while no descriptor is free, and Node 20 never repeats an import that has failed. */
+/** At the start, because the first request may come while no descriptor is free. */
 async function loadMonitoring() {
   await import('./registry.ts');
   return import('./http-server.ts');

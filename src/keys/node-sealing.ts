@@ -8,7 +8,6 @@ import {
   createPublicKey,
   diffieHellman,
   generateKeyPairSync,
-  type JsonWebKey,
   type KeyObject,
 } from 'node:crypto';
 import type { Agree, Sealing } from '../protocol/index.ts';
@@ -16,22 +15,11 @@ import type { Agree, Sealing } from '../protocol/index.ts';
 /** DER of a PKCS#8 X25519 key, up to its 32 bytes (RFC 8410). */
 const pkcs8Head = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
-/**
- * The public key is encoded with the pair, and not exported later: Node 20 waits for ever when its garbage collector frees
- * a generated pair during an export of one of its keys. The types of Node know no JWK here.
- */
-const generateWithPublicKey = generateKeyPairSync as unknown as (
-  type: 'x25519',
-  options: { readonly publicKeyEncoding: { readonly format: 'jwk' } },
-) => { readonly privateKey: KeyObject; readonly publicKey: JsonWebKey };
-
 export const nodeSealing: Sealing = {
   agreeOnce: (recipient) => {
-    const { privateKey, publicKey } = generateWithPublicKey('x25519', {
-      publicKeyEncoding: { format: 'jwk' },
-    });
+    const { privateKey, publicKey } = generateKeyPairSync('x25519');
     const shared = agree(privateKey, recipient);
-    const { x = '' } = publicKey;
+    const { x = '' } = publicKey.export({ format: 'jwk' });
     return shared === null ? null : { sent: Buffer.from(x, 'base64url'), shared };
   },
   hmacSha256: (key, message) => createHmac('sha256', key).update(message).digest(),

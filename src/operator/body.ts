@@ -69,7 +69,7 @@ class StreamBody implements Body {
       this.#stream.reset(closeCodes.ok);
       this.#breakOff();
     }, deadlineMs);
-    for (let offset = 0; offset < bytes.length && !this.#broken; ) {
+    for (let offset = 0; offset < bytes.length && !this.#broken;) {
       const chunk = bytes.subarray(offset, offset + writeChunkBytesMax);
       if (this.#stream.write(chunk)) offset += chunk.length;
       else await this.#room();

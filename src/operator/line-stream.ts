@@ -76,7 +76,7 @@ export class LineStream {
 
   #take(bytes: Uint8Array, handler: LineHandler): boolean {
     let wantsMore = true;
-    for (let start = 0; start < bytes.length && !this.#isClosed; ) {
+    for (let start = 0; start < bytes.length && !this.#isClosed;) {
       const found = bytes.indexOf(lineEnd, start);
       const end = found < 0 ? bytes.length : found;
       this.#unfinished.push(bytes.subarray(start, end));

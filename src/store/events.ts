@@ -47,7 +47,7 @@ export function eventsTable(
         const most = boundedLimit(limit, eventsMax);
         const events: StoredEvent[] = [];
         // Continues after damaged rows until `most` events are found, so that a shorter page means the end of the log.
-        for (let after = since ?? ''; events.length < most; ) {
+        for (let after = since ?? ''; events.length < most;) {
           const rows = select.all(after, most - events.length);
           const last = rows.at(-1);
           if (last === undefined) break;

@@ -4,7 +4,6 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { isCode } from '../files/index.ts';
-import { isError } from '../protocol/index.ts';
 
 // g[impl store.errors]
 /** A binary that does not load is no `StoreError`: the disk and the data are sound, and must not be healed. */
@@ -12,11 +11,14 @@ export function openSqlite(
   content: string | Buffer,
   options: SqliteDatabase.Options,
 ): SqliteDatabase.Database {
+  // npm installs Grove on an older Node too. That one would misjudge the free space, and the node would drop its history to make room.
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+  if (major < 26 || (major === 26 && minor < 1))
+    throw new Error(`Grove needs Node.js 26.1 or newer, and this is ${process.versions.node}`);
   try {
     return new SqliteDatabase(content, options);
   } catch (cause) {
-    // The loader's error for a missing binary has no code, only the paths that it tried.
-    if (isError(cause) && 'tries' in cause)
+    if (isCode(cause, 'MODULE_NOT_FOUND'))
       throw new Error(`the binary of better-sqlite3 is missing: ${cure()}`, { cause });
     if (isCode(cause, 'ERR_DLOPEN_FAILED'))
       throw new Error(
@@ -27,11 +29,10 @@ export function openSqlite(
   }
 }
 
-/** Unlike `npm rebuild`, `npm run` needs no approval of the script, and is the same command for a project and a global installation. */
+/** The package brings binaries for the usual systems, and prefers one that was compiled here. */
 function cure(): string {
   const directory = dirname(createRequire(import.meta.url).resolve('better-sqlite3/package.json'));
   // The Debian package and the archive carry neither SQLite's sources nor npm.
   if (!existsSync(join(directory, 'deps'))) return "install Grove's package or archive again";
-  const command = `cd '${directory.replaceAll("'", "'\\''")}' && npm run install`;
-  return `build it with \`${command}\`. From npm 12 on, an installation builds it only if allowScripts in your package.json has better-sqlite3 (see Grove's docs/embedding.md)`;
+  return `build it with \`cd '${directory.replaceAll("'", "'\\''")}' && npm run build-release\``;
 }

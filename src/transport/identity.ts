@@ -63,7 +63,7 @@ export function identityOfKey(key: Buffer): Identity {
 
 /** A key that lives only as long as the process, for a probe. */
 export function createEphemeralIdentity(): Identity {
-  return identityOf(createKey());
+  return identityOf(generateKeyPairSync('ed25519').privateKey);
 }
 
 // t[impl identity.fingerprint]
@@ -134,18 +134,9 @@ const version1Prefix = '302e020100300506032b657004220420';
 const version2 =
   /^30[0-9a-f]{2}020101300506032b657004220420([0-9a-f]{64})(?:a0[0-9a-f]*)?(?:812100|a123032100)([0-9a-f]{64})$/;
 
-/** Read back from its encoding: Node 20 may wait for ever when a key is exported that was generated just before. */
-function createKey(): KeyObject {
-  const { privateKey: key } = generateKeyPairSync('ed25519', {
-    publicKeyEncoding: { format: 'der', type: 'spki' },
-    privateKeyEncoding: { format: 'der', type: 'pkcs8' },
-  });
-  return createPrivateKey({ key, format: 'der', type: 'pkcs8' });
-}
-
 /** Creates the key file. Of two simultaneous starts, one creates the key and the other loads it. */
 function createKeyFile(path: string): KeyObject {
-  const privateKey = createKey();
+  const { privateKey } = generateKeyPairSync('ed25519');
   try {
     createFileDurably(path, privateKey.export({ format: 'der', type: 'pkcs8' }), 0o600);
     return privateKey;

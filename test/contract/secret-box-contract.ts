@@ -1,5 +1,5 @@
 /** The contract of the secret box port, for every implementation. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SecretBox } from '../../src/ports/index.ts';
 
@@ -13,14 +13,14 @@ export function secretBoxContract(name: string, make: () => SecretBox): void {
       return result.value;
     };
 
-    it('opens what it sealed, and the sealed text shows nothing of it', () => {
+    it('opens what it sealed, and the sealed text shows nothing of it', async () => {
       const box = make();
       const property = fc.property(fc.string({ unit: 'grapheme', maxLength: 300 }), (value) => {
         const text = sealIn(box, value);
         expect(text).toMatch(/^[\x21-\x7e]+$/);
         expect(box.open(text, place)).toEqual({ ok: true, value });
       });
-      fc.assert(property, { numRuns: 50 });
+      await fc.assert(property, { numRuns: 50 });
       expect(sealIn(box, 'hunter2')).not.toBe(sealIn(box, 'hunter2'));
     });
 

@@ -1,6 +1,6 @@
 /** The contract of the signer port, for every implementation. */
 import { createHmac } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Signer } from '../../src/ports/index.ts';
 import { decodeHex, encodeHex, pureSealing, unwrapKey, verifyEd25519 } from '../../src/protocol/index.ts';
@@ -89,7 +89,7 @@ export function signerContract(name: string, makeSigner: (seed: string) => Signe
           expect(signer.verify(alteredSignature, altered.subarray(64), signer.publicKey)).toBe(false);
         },
       );
-      fc.assert(property, { numRuns: 30 });
+      await fc.assert(property, { numRuns: 30 });
     });
 
     // g[verify payload.strict-verify]
@@ -105,7 +105,7 @@ export function signerContract(name: string, makeSigner: (seed: string) => Signe
           expect(signer.verify(signature, message, key)).toBe(verifyEd25519(signature, message, key));
         },
       );
-      fc.assert(property, { numRuns: 100 });
+      await fc.assert(property, { numRuns: 100 });
     });
   });
 }

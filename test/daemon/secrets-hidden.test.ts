@@ -6,7 +6,7 @@
 
 import { appendFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { renderTemplate } from '../../src/deploy/apps/index.ts';
 import { listApps } from '../../src/deploy/apps/methods/app-views.ts';
@@ -34,7 +34,7 @@ it('no answer, event, log line or stored byte has a password in any form that a 
   const work = temporaryDirectory();
   let count = 0;
 
-  const property = fc.asyncProperty(password, password, fc.boolean(), async (first, last, isCrlf) => {
+  const property = fc.property(password, password, fc.boolean(), async (first, last, isCrlf) => {
     count += 1;
     const [app, second] = [`shop-${count}`, `${last}Rimutaka`];
     const [target, file] = [join(work, `${app}.conf`), join(work, 'app.json')];

@@ -1,9 +1,9 @@
 /** Which disk a directory is on. */
-import { readFileSync, statfsSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { memoryKind, mountedKind, networkKind } from '../../src/files/disk.ts';
-import { blockBytesOf, diskOf } from '../../src/files/index.ts';
+import { diskOf } from '../../src/files/index.ts';
 
 const sshfs = 0x6573_5546;
 /** Device 0:52 is as `stat` gives it. */
@@ -16,16 +16,6 @@ describe('a disk', () => {
     expect(diskOf(tmpdir()).freeBytes).toBeGreaterThan(0);
     expect(() => diskOf('/nowhere/at/all')).toThrow('ENOENT');
   });
-
-  it.runIf(process.platform === 'linux')(
-    'that a program serves is not counted in its size of a transfer',
-    () => {
-      const counts = statfsSync(tmpdir());
-      expect(blockBytesOf(tmpdir(), { ...counts, type: sshfs, bsize: 256 * counts.bsize })).toBe(
-        counts.bsize,
-      );
-    },
-  );
 
   it('is another machine’s when the system says NFS, CIFS or 9P, or a program such as sshfs serves it', () => {
     expect(

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { renderTemplate } from '../../src/deploy/apps/index.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
@@ -11,10 +11,10 @@ import { longRun } from '../long-run.ts';
 const pieces = [...`ab1 '"\`\\$#={}%&<>:/@?+*!\n\té€😀`, `\${HOME}`, '$HOME', '\\n', '\r', ']]>', '\nB=2'];
 const values = [
   ...['', '$2b$10$abcdefghijk', "it's", 'say "kia ora"', 'C:\\new\\table', ' # ', 'two\nlines\n'],
-  ...fc.sample(fc.string({ unit: fc.constantFrom(...pieces), maxLength: 7 }), {
+  ...(await fc.sample(fc.string({ unit: fc.constantFrom(...pieces), maxLength: 7 }), {
     seed: 1,
     numRuns: Number(process.env.TEMPLATE_VALUES ?? 600),
-  }),
+  })),
 ];
 
 function written(helper: string, value: string): string | null {

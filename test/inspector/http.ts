@@ -121,7 +121,7 @@ export function openSocket<Frame>(
   });
   const closed = new Promise<number>((resolve) => socket.on('close', resolve));
   async function frame(fits: (frame: Frame) => boolean): Promise<Frame> {
-    for (let seen = 0; ; ) {
+    for (let seen = 0; ;) {
       for (; seen < frames.length; seen += 1) {
         const found = frames[seen];
         if (found !== undefined && fits(found)) return found;

@@ -3,7 +3,7 @@
  * signatures.
  */
 import { sign } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createNodeSigner } from '../../src/keys/index.ts';
 import { verifyEd25519 } from '../../src/protocol/index.ts';
@@ -68,8 +68,8 @@ describe.each(ed25519Libraries)('the node signer with $name', ({ library }) => {
   );
 
   // t[verify identity.strict-verify]
-  it('gives the same verdict as the plain implementation on damaged keys, messages and signatures', () => {
-    fc.assert(
+  it('gives the same verdict as the plain implementation on damaged keys, messages and signatures', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 64 }),
         fc.constantFrom('none', 'key', 'signature', 'message'),

@@ -2,7 +2,7 @@
  * Tests a machine against its model: the paths through all its states, random walks, and mutants that the oracle
  * must reject.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
 import { isLongRun } from '../long-run.ts';
@@ -64,8 +64,8 @@ export function checkModel<Machine extends AnyStateMachine, Memory>(model: Model
 
     it(
       `agrees with the oracle on ${walks} long walks by chance`,
-      () => {
-        fc.assert(
+      async () => {
+        await fc.assert(
           fc.property(
             fc.nat(model.starts.length - 1),
             fc.array(fc.nat(10_000), { minLength: walkStepsMax / 2, maxLength: walkStepsMax }),

@@ -1,5 +1,5 @@
 /** The changes of an answer, as the node makes them and the page applies them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../../src/inspector/contract.ts';
 import { makePatch } from '../../src/inspector/queries/make-patch.ts';
@@ -23,8 +23,8 @@ function sorted(value: Json): string {
 }
 
 describe('a patch', () => {
-  it('turns any JSON answer into any other answer', () => {
-    fc.assert(
+  it('turns any JSON answer into any other answer', async () => {
+    await fc.assert(
       fc.property(json, json, (before, after) => {
         const patch = makePatch(before, after);
         const applied = patch === null ? before : applyPatch(before, JSON.parse(JSON.stringify(patch)));

@@ -290,10 +290,7 @@ async function answersLike(port: number, wanted: object, said: () => string): Pr
   await expect.poll(() => askOnce(port).catch((error) => `${error}\n${said()}`)).toEqual(wanted);
 }
 
-/**
- * Uses `node:http` because the first `fetch` of a Node 20 process never settles when the server closes the new
- * connection at once. An nginx worker does so during a reload.
- */
+/** Over a new connection, because a kept one may lead to a worker from before a reload. */
 async function askOnce(port: number): Promise<object> {
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
     get({ host: '127.0.0.1', port, agent: false }, resolve).on('error', reject);

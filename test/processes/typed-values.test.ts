@@ -1,7 +1,7 @@
 /** Any typed text reaches an app unchanged, except for CRLF: from arguments, files, standard input, settings, definitions and the page. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { ctl } from '../cli/ctl.ts';
@@ -19,7 +19,7 @@ const traps = [
   '\n',
   'Bu\u0308ro, Büro 👩‍⚕️',
 ];
-const byChance = fc.sample(
+const byChance = await fc.sample(
   fc
     .array(fc.oneof(fc.string({ unit: 'grapheme', maxLength: 8 }), fc.constantFrom('\n', '\r\n', '\t', ' ')))
     .map((parts) => parts.join(''))

@@ -1,5 +1,5 @@
 /** A small example grove, and generators for random messages. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   digestPayload,
   fingerprintOfKey,

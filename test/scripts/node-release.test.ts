@@ -88,10 +88,10 @@ describe('the download of Node', () => {
 
 describe('an archive of Node on the disk', () => {
   it('has the version and processor of its content, whatever its name says', async () => {
-    const { file, cache } = archiveOf({ version: '20.19.0', machine: arm64 });
-    expect(await nodeOfArchive(file, { cache })).toMatchObject({ version: '20.19.0', processor: 'arm64' });
+    const { file, cache } = archiveOf({ version: '26.2.0', machine: arm64 });
+    expect(await nodeOfArchive(file, { cache })).toMatchObject({ version: '26.2.0', processor: 'arm64' });
   });
-  it.each(['22.12.0', '22.20.0', '24.18.1', '24.22.0'])('may have Node %s', async (version) => {
+  it.each(['26.1.0', '27.0.0'])('may have Node %s', async (version) => {
     const { file, cache } = archiveOf({ version });
     expect(await nodeOfArchive(file, { cache })).toMatchObject({ version });
   });
@@ -105,11 +105,8 @@ describe('an archive of Node on the disk', () => {
   });
 
   it.each([
-    ['has Node 20.18.3, and Grove needs 22.12 or newer, or 20.x from 20.19', { version: '20.18.3' }],
-    ['has Node 21.7.3, and Grove needs', { version: '21.7.3' }],
-    ['has Node 22.11.0, and Grove needs', { version: '22.11.0' }],
-    ['has Node 24.19.0. SQLite that is compiled for', { version: '24.19.0' }],
-    ['has Node 24.21.1. SQLite that is compiled for', { version: '24.21.1' }],
+    ['has Node 26.0.0, and Grove needs 26.1 or newer', { version: '26.0.0' }],
+    ['has Node 24.22.0, and Grove needs', { version: '24.22.0' }],
     ['not a Node for Linux on x64 or arm64', { machine: riscv }],
     ['it has no bin/node', { program: 'node.exe' }],
   ])('is refused with "%s"', async (message, content) => {

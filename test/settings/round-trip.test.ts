@@ -1,5 +1,5 @@
 /** For any grove: `export`, `apply --prune` and `export` again give the same file, and publish nothing. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { labelProblem } from '../../src/protocol/index.ts';
 import { plainLabel } from '../../src/text/index.ts';
@@ -97,7 +97,7 @@ it.each(variations(1, 2, 3, 4, 5, 6, 7, 8))(
   'any grove exports a file that --prune applies without a change, and that undoes later changes (seed %i)',
   async (seed) => {
     const exported: string[] = [];
-    const property = fc.asyncProperty(grove, async (wanted) => {
+    const property = fc.property(grove, async (wanted) => {
       const [leader] = (await groveOf()) as [OperatedNode];
       const request = await requestOf(leader);
       await build(leader, request, wanted);

@@ -1,10 +1,10 @@
 /** Reading the file of `grove apply`. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseSettingsFile, writeSettingsFile } from '../../src/settings/index.ts';
 
 describe('the file of grove apply', () => {
-  it('that grove export writes gives back every value exactly', () => {
+  it('that grove export writes gives back every value exactly', async () => {
     const odd = [
       'no',
       '010',
@@ -27,7 +27,7 @@ describe('the file of grove apply', () => {
       fc.string({ unit: 'binary' }),
     );
     const value = fc.array(line, { maxLength: 5 }).map((lines) => lines.join('\n'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(value, { maxLength: 6 }), (values) => {
         const params = [...odd, ...values].map((text, index) => {
           return { name: `param-${index}`, kind: 'multiline' as const, value: text };

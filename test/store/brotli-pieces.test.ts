@@ -1,7 +1,7 @@
 /** Earlier releases read a stored version with a plain Brotli decoder. */
 import { createHash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { brotliPieces } from '../../src/store/brotli-pieces.ts';
 
@@ -15,7 +15,7 @@ const entries = Array.from({ length: 4_000 }, (_, index) => ({
 const version = Buffer.from(JSON.stringify(entries));
 
 // g[verify store.compressed]
-it('gives a stream of exactly these bytes, whatever was compressed before', () => {
+it('gives a stream of exactly these bytes, whatever was compressed before', async () => {
   const length = fc.oneof(fc.nat(3), fc.nat(200_000));
   const inserted = fc.tuple(length, fc.nat(3)).map(
     ([bytes, form]) =>
@@ -24,7 +24,7 @@ it('gives a stream of exactly these bytes, whatever was compressed before', () =
         form
       ] ?? version,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(), length, inserted), { maxLength: 6 }), (splices) => {
       let bytes = version;
       for (const [position, removed, text] of splices) {

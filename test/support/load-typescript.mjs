@@ -1,7 +1,27 @@
-/** `node --import` of this file lets a worker of the tests import TypeScript. */
-import module from 'node:module';
-import { load } from './typescript-hooks.mjs';
+/** `node --import` of this file lets a worker of the tests import TypeScript with JSX, which Node's own removal of types refuses. */
 
-// Node 20 has only `register`, which runs the hooks in a thread of their own. Newer versions deprecate it.
-if ('registerHooks' in module && typeof module.registerHooks === 'function') module.registerHooks({ load });
-else module.register('./typescript-hooks.mjs', import.meta.url);
+import { readFileSync } from 'node:fs';
+import { registerHooks } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import { transformSync } from 'rolldown/utils';
+
+/** What `tsconfig.json` and that of the page say. */
+const options = {
+  tsconfig: false,
+  sourcemap: true,
+  typescript: { onlyRemoveTypeImports: true },
+  jsx: { importSource: 'preact' },
+};
+
+registerHooks({ load });
+
+/** @type {import('node:module').LoadHookSync} */
+function load(url, context, nextLoad) {
+  if (!/^file:[^?]*\.tsx?(\?|$)/.test(url)) return nextLoad(url, context);
+  const path = fileURLToPath(url);
+  const { code, map, errors } = transformSync(path, readFileSync(path, 'utf8'), options);
+  if (errors.length > 0) throw errors[0];
+  const inlineMap = Buffer.from(JSON.stringify({ ...map, sourcesContent: undefined })).toString('base64');
+  const source = `${code}\n//# sourceMappingURL=data:application/json;base64,${inlineMap}`;
+  return { format: 'module', source, shortCircuit: true };
+}

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { keyOfCertificate } from '../../src/transport/certificate.ts';
 import {
@@ -201,9 +201,9 @@ describe('the certificate', () => {
   });
 
   // t[verify identity.certificate-key]
-  it('is refused, and nothing throws, when it is damaged', () => {
+  it('is refused, and nothing throws, when it is damaged', async () => {
     const { raw } = new X509Certificate(createEphemeralIdentity().certificate);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat(raw.length - 1),
         fc.integer({ min: 0, max: 255 }),

@@ -28,10 +28,7 @@ const lastWordsMs = 3_000;
 
 async function page(context: CommandContext, { port = 0 }: PageOptions): Promise<void> {
   const { io, output } = context;
-  let end: (failure: Error | null) => void = () => {};
-  const ended = new Promise<Error | null>((resolve) => {
-    end = resolve;
-  });
+  const { promise: ended, resolve: end } = Promise.withResolvers<Error | null>();
   if (io.signal?.aborted === true) return;
   io.signal?.addEventListener('abort', () => end(null), { once: true });
   const connection = new PageConnection(context, end);

@@ -9,7 +9,7 @@ export function outwardLinks({ files }: Manifest): readonly { path: string; link
   const links = new Map(files.flatMap(({ path, link }) => (link === undefined ? [] : [[path, link]])));
   const leadsOut = (path: string): boolean => {
     const [reached, ahead]: [string[], string[]] = [[], path.split('/')];
-    for (let hops = 0; ahead.length > 0 && hops <= linkHopsMax; ) {
+    for (let hops = 0; ahead.length > 0 && hops <= linkHopsMax;) {
       const name = ahead.shift() || '.';
       const link = links.get([...reached, name].join('/'));
       if (link?.startsWith('/') || (name === '..' && reached.length === 0)) return true;

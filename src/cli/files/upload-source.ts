@@ -93,7 +93,7 @@ function isLineFault(error: unknown): boolean {
 
 async function askLacking({ request }: Asking, { pin }: HashedSource, is_later_round: boolean) {
   const lacking: LackingObject[] = [];
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const page = await request('/grove/sources/begin', { source: pin, from, is_later_round });
     lacking.push(...page.lacking);
     if (page.next === null) return { lacking, packing: page.packing };

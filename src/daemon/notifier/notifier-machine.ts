@@ -23,8 +23,7 @@ export type NewsLooked = { readonly type: 'news.looked'; readonly isDue: boolean
 
 /** From the actor `post`. `cause`: a status or the code of a network error, and nothing of the URL. */
 export type PostEnded =
-  | { readonly type: 'post.accepted' }
-  | { readonly type: 'post.failed'; readonly cause: string };
+  { readonly type: 'post.accepted' } | { readonly type: 'post.failed'; readonly cause: string };
 
 export type NotifierEvent = NewsLooked | PostEnded | { readonly type: 'look.due' };
 

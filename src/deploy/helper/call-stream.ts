@@ -232,7 +232,7 @@ function readLines(stream: Duplex, take: (line: Buffer, expect: Expect) => void)
   };
   stream.on('data', (chunk: Buffer) => {
     try {
-      for (let from = 0; from < chunk.length && !stream.destroyed; ) {
+      for (let from = 0; from < chunk.length && !stream.destroyed;) {
         if (raw !== null) {
           const open = raw;
           const copied = chunk.copy(open.room, open.filled, from);

@@ -4,13 +4,10 @@ import { assert } from '../assert.ts';
 import type { Json } from '../types.ts';
 import { utf8Bytes } from './bytes.ts';
 
-// The package is CommonJS and exports the function itself; its types describe an ES module.
-const serialise = canonicalize as unknown as (value: Json) => string | undefined;
-
 // g[impl payload.canonical]
 /** The canonical text of a value that came from the strict reader, or was made from checked parts. */
 export function canonicalText(value: Json): string {
-  const text = serialise(value);
+  const text = canonicalize(value);
   assert(text !== undefined, 'only JSON has a canonical form');
   return text;
 }

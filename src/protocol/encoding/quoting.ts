@@ -4,8 +4,7 @@
  */
 
 export type Written =
-  | { readonly ok: true; readonly text: string }
-  | { readonly ok: false; readonly problem: string };
+  { readonly ok: true; readonly text: string } | { readonly ok: false; readonly problem: string };
 export type Helper = (value: string) => Written;
 
 /** C0, DEL, C1 and the two separators that some readers take for a line end. */

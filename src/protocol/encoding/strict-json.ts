@@ -289,7 +289,7 @@ class Reader {
     this.position = index + 1;
     value = escaped ? value + text.slice(runStart, index) : text.slice(runStart, index);
     // The decoder lets no lone surrogate through: only an escape can have written one.
-    if (escaped && loneSurrogate.test(value)) this.fail('lone_surrogate', 'half a surrogate pair', start);
+    if (escaped && !value.isWellFormed()) this.fail('lone_surrogate', 'half a surrogate pair', start);
     return value;
   }
 
@@ -322,7 +322,6 @@ class Reader {
 
 /** Characters that stand for themselves in a string: all but control characters, the quote and the backslash. */
 const plainRun = /[ !#-[\]-\uffff]+/y;
-const loneSurrogate = /[\u{d800}-\u{dfff}]/u;
 
 function isDigit(unit: number): boolean {
   return unit >= digitZero && unit <= digitNine;

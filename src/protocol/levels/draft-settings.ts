@@ -6,14 +6,7 @@ import { printable } from '../encoding/printable.ts';
 import { paramsMax, paramValueBytesMax, scaledBound } from '../limits.ts';
 import { capacityOf, moreRoom } from '../payload/capacity.ts';
 import { isListed, memberFingerprints } from '../payload/member-list.ts';
-import {
-  isFingerprint,
-  isName,
-  isParamKind,
-  isSecretKind,
-  isWellFormed,
-  nameRule,
-} from '../payload/names.ts';
+import { isFingerprint, isName, isParamKind, isSecretKind, nameRule } from '../payload/names.ts';
 import { paramValueProblem, plainValue, sourceAdvice } from '../payload/param-values.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { appOfParam } from '../payload/signed-app.ts';
@@ -298,7 +291,7 @@ function paramProblem({ name, kind, value }: Param): Refused | null {
       },
     );
   }
-  if (!isWellFormed(value))
+  if (!value.isWellFormed())
     return refuse('requirements_invalid', `the value of ${name} is not valid Unicode`);
   if (exceedsBytes(value, paramValueBytesMax)) {
     const bytes = utf8Length(value);

@@ -171,16 +171,12 @@ export function onLevels<Entry extends Place>(
 
 const byLevel = memoized((list: readonly Place[]) => groupedBy(list, ({ on }) => on));
 
+/** `Map.groupBy`, with a type that says that no group is empty. */
 export function groupedBy<Entry, Key>(
   list: readonly Entry[],
   keyOf: (entry: Entry) => Key,
 ): ReadonlyMap<Key, readonly [Entry, ...Entry[]]> {
-  const groups = new Map<Key, [Entry, ...Entry[]]>();
-  for (const entry of list) {
-    const key = keyOf(entry);
-    if (groups.get(key)?.push(entry) === undefined) groups.set(key, [entry]);
-  }
-  return groups;
+  return Map.groupBy(list, keyOf) as Map<Key, [Entry, ...Entry[]]>;
 }
 
 /** The edit that turns one list of values into another. */

@@ -71,7 +71,7 @@ function pairEntries(bytes: Bytes, pair: Pair, differing: Pair): readonly Pair[]
   for (const { key } of before) count(key, 1);
   for (const { key } of after) count(key, -1);
   const pairs: Pair[] = [];
-  for (let base = before.pop(), next = after.pop(); base !== undefined && next !== undefined; ) {
+  for (let base = before.pop(), next = after.pop(); base !== undefined && next !== undefined;) {
     const goes = (surplus.get(base.key) ?? 0) > 0;
     const comes = (surplus.get(next.key) ?? 0) < 0;
     const isPair = base.key === next.key || goes === comes;

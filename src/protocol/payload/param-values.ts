@@ -4,7 +4,6 @@ import { exceedsBytes } from '../encoding/bytes.ts';
 import { breaksLine } from '../encoding/quoting.ts';
 import { paramValueBytesMax } from '../limits.ts';
 import type { ParamKind } from '../types.ts';
-import { isWellFormed } from './names.ts';
 import { readSignedApp } from './signed-app.ts';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: refusing them is the point
@@ -40,7 +39,7 @@ export const sourceAdvice = '. A signed app carries a large or binary file as a 
 export function paramValueProblem(kind: ParamKind, value: string): string | null {
   if (exceedsBytes(value, paramValueBytesMax))
     return `is longer than ${paramValueBytesMax} bytes (${paramValueBytesMax / 1_024} KiB)${sourceAdvice}`;
-  if (!isWellFormed(value)) return 'is not text: it holds half a character';
+  if (!value.isWellFormed()) return 'is not text: it holds half a character';
   switch (kind) {
     case 'multiline':
       return multilineProblem(value);

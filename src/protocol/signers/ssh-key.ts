@@ -36,7 +36,7 @@ export function sshFingerprint(key: Uint8Array): string {
 export function sshStrings(bytes: Uint8Array, count: number): Uint8Array[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const strings: Uint8Array[] = [];
-  for (let at = 0; strings.length < count && at + 4 <= bytes.length; ) {
+  for (let at = 0; strings.length < count && at + 4 <= bytes.length;) {
     const end = at + 4 + view.getUint32(at);
     if (end > bytes.length) break;
     strings.push(bytes.subarray(at + 4, end));

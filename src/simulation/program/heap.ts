@@ -12,11 +12,7 @@ export const youngMb = 192;
 export const youngFlag = '--no-allocation-site-pretenuring';
 
 /** A run spreads its time over thousands of functions, so V8 compiles them sooner and inlines less. */
-const compilerFlags = [
-  '--always-sparkplug',
-  '--max-inlined-bytecode-size-cumulative=200',
-  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=28000'] : []),
-];
+const compilerFlags = ['--always-sparkplug', '--max-inlined-bytecode-size-cumulative=200'];
 
 /** Applies to threads that start after this call. */
 export function setFlagsOfRuns(): void {

@@ -111,7 +111,7 @@ async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<voi
     for (let at = bytes.length - blockBytes; at >= 0; at -= blockBytes) {
       const block = bytes.subarray(at, at + blockBytes);
       if (block.equals(held.subarray(at, at + blockBytes))) continue;
-      for (let done = 0; done < blockBytes; )
+      for (let done = 0; done < blockBytes;)
         done += writeSync(file, block, done, blockBytes - done, at + done);
     }
     if (size > bytes.length) ftruncateSync(file, bytes.length);

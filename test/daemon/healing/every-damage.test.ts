@@ -1,7 +1,7 @@
 /** Each page of a member's database, and each file of its directory, is damaged in turn: a seeded sample, and all in a long run. */
 import { readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isLongRun, longRun } from '../../long-run.ts';
 import {
@@ -16,10 +16,14 @@ import {
 
 const timeout = 1_800_000;
 
-function sampleOf<Case>(cases: readonly Case[], count: number): readonly Case[] {
+async function sampleOf<Case>(cases: readonly Case[], count: number): Promise<readonly Case[]> {
   return isLongRun
     ? cases
-    : (fc.sample(fc.shuffledSubarray([...cases], { minLength: count, maxLength: count }), 1)[0] ?? []);
+    : ((
+        await fc.sample(fc.shuffledSubarray([...cases], { minLength: count, maxLength: count }), {
+          numRuns: 1,
+        })
+      )[0] ?? []);
 }
 
 type Site = Awaited<ReturnType<typeof leaderAndSite>>;
@@ -56,7 +60,7 @@ it('a member comes back whichever page of its database is zeros', { timeout }, a
   await grove.leader.run('set', 'release', '3');
   const putBack = snapshotOf(grove.dataDir, grove.machine);
   const path = join(grove.dataDir, 'grove.db');
-  for (const page of sampleOf(usedPages(path), 5))
+  for (const page of await sampleOf(usedPages(path), 5))
     await expectToComeBack(grove, putBack, `page ${page + 1}`, () =>
       overwrite(path, Buffer.alloc(pageBytes), page * pageBytes),
     );
@@ -106,6 +110,6 @@ it('a member comes back from a power cut whichever file is empty, garbage or mis
   const always = ['apps.key empty', 'oi.key garbage', 'local.key garbage', 'lock.db garbage'];
   const named = cases.filter(({ file, how }) => always.includes(`${file} ${how}`));
   expect(named).toHaveLength(always.length);
-  for (const { file, how, damage } of new Set([...named, ...sampleOf(cases, 3)]))
+  for (const { file, how, damage } of new Set([...named, ...(await sampleOf(cases, 3))]))
     await expectToComeBack(grove, putBack, `${file} is ${how}`, () => damage(join(grove.dataDir, file)));
 });

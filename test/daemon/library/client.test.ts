@@ -81,7 +81,7 @@ it('waits for a trial through a restart of the leader, which does not deny that 
   expect(config.current).toEqual({ motd: 'hi' });
 }, 120_000);
 
-it('ends a wait at the signal of `AbortSignal.timeout`, which Node 20 collects if nothing holds it', async () => {
+it('ends a wait at the signal of `AbortSignal.timeout`, also after a garbage collection', async () => {
   const [leader] = (await groveOf()) as [OperatedNode];
   await leader.config({ motd: z.string().optional() }, ({ motd }) => motd && new Promise(() => {}));
   setFlagsFromString('--expose-gc');

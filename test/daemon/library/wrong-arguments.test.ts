@@ -1,7 +1,7 @@
 /** A program in JavaScript gives wrong values to the functions of a started node. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { type MethodName, startNode } from '../../../src/daemon/index.ts';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
@@ -79,7 +79,7 @@ it('refuses wrong values in every public function, and takes a correct change ri
   const calls = [...rightCalls(member.fingerprint), ...functions.map((path): Call => [path, 1, 1])];
   const places = calls.flatMap(([path, ...given]) => placesIn(given).map((put) => ({ path, put })));
   let count = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.nat(places.length - 1),
     fc.nat(wrongValues.length - 1),
     async (place, wrong) => {

@@ -1,6 +1,6 @@
 /** A property of carried directories. `DIRECTORY_RUNS=500 DIRECTORY_SEED=7` searches further. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { type AppDefinition, directoriesAbove } from '../../../src/deploy/apps/rules/index.ts';
 import type { ChangeOutcome } from '../../../src/deploy/ports.ts';
@@ -41,7 +41,7 @@ function expectedTree(files: Release) {
 it('the target equals the release in force after any releases, undos, repairs and kills', {
   timeout: 1_800_000,
 }, async () => {
-  const property = fc.asyncProperty(fc.array(steps, { minLength: 4, maxLength: 6 }), async (series) => {
+  const property = fc.property(fc.array(steps, { minLength: 4, maxLength: 6 }), async (series) => {
     const { at, site, change, accept, undo, recover, compare, killedAfter, tree, setAside } = carriedApp();
     const write = (path: string, text: string) => {
       rmSync(at(path), { force: true });

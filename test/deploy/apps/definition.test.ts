@@ -1,5 +1,5 @@
 /** Definitions of apps: files with their mistakes, and the way there and back. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import * as z from 'zod';
@@ -269,7 +269,7 @@ describe('a definition', () => {
     expect(parsed(stringify(withState))).toEqual(definition);
   });
 
-  it('any definition survives writing and reading as JSON and as YAML', () => {
+  it('any definition survives writing and reading as JSON and as YAML', async () => {
     const property = fc.property(definitions, (given) => {
       const definition = appDefinitionSchema.parse(given);
       const shown = definitionToJson(definition);
@@ -277,7 +277,7 @@ describe('a definition', () => {
       expect(parsed(JSON.stringify(shown))).toEqual(definition);
       expect(parsed(stringify(shown))).toEqual(definition);
     });
-    fc.assert(property, { numRuns: 60 });
+    await fc.assert(property, { numRuns: 60 });
   });
 });
 

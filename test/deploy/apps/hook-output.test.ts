@@ -1,5 +1,5 @@
 /** The stored part of a command's output, from which every secret is removed. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { HookOutput } from '../../../src/deploy/apps/host/hook-output.ts';
 
@@ -14,7 +14,7 @@ describe('kept output', () => {
     expect(keep(['abc', 'de', 'fgh'], 8)).toEqual({ output: 'abcdefgh', outputTruncated: false });
   });
 
-  it('keeps the same beginning and end for any division into chunks', () => {
+  it('keeps the same beginning and end for any division into chunks', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 40 }), { maxLength: 60 });
     const property = fc.property(sizes, fc.integer({ min: 1, max: 20 }), (lengths, half) => {
       const whole = lengths.reduce((text, length) => text + 'abcdefghij'.repeat(4).slice(0, length), '');
@@ -31,7 +31,7 @@ describe('kept output', () => {
           : whole,
       );
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it('shows no part of a secret, wherever the cut goes through it', () => {

@@ -1,6 +1,6 @@
 /** Rendered templates, checked by the real parsers of the file formats. */
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parse as parseYaml } from 'yaml';
 import { templateOfFile } from '../../../src/deploy/apps/host/render-file.ts';
@@ -184,12 +184,12 @@ describe('a value in a file', () => {
 
   const texts = fc.oneof(fc.constantFrom(...hostile), fc.string({ unit: 'binary', maxLength: 60 }));
 
-  it('quotes any value as a single shell word', () => {
+  it('quotes any value as a single shell word', async () => {
     const read = (value: string): string =>
       execFileSync('/bin/sh', {
         input: rendered('set -- {{v-v | shell}}; printf %s "$1$2"', { 'v-v': value }),
       }).toString();
-    fc.assert(
+    await fc.assert(
       fc.property(
         texts.filter((value) => !value.includes('\0')),
         (value) => {
@@ -201,8 +201,8 @@ describe('a value in a file', () => {
     expect(refusal('{{v-v | shell}}', { 'v-v': 'a\0b' })).toContain('has a NUL');
   });
 
-  it('is one variable of an environment file, or refused', () => {
-    fc.assert(
+  it('is one variable of an environment file, or refused', async () => {
+    await fc.assert(
       fc.property(texts, (value) => {
         const result = renderTemplate('A=1\nVALUE={{v-v | env}}\nB=2\n', { 'v-v': value });
         // biome-ignore lint/suspicious/noControlCharactersInRegex: what must not be let through
@@ -217,8 +217,8 @@ describe('a value in a file', () => {
     );
   });
 
-  it('is a string of JSON and of YAML, on one line', () => {
-    fc.assert(
+  it('is a string of JSON and of YAML, on one line', async () => {
+    await fc.assert(
       fc.property(texts, (value) => {
         const text = rendered('{"a": {{v-v | json}}}', { 'v-v': value });
         expect(JSON.parse(text)).toEqual({ a: value });

@@ -1,5 +1,5 @@
 /** Deltas and packed objects: what is written is read back, and no input from a peer builds more than the object. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { brotli } from '../../../src/deploy/files/brotli.ts';
 import { applyDelta, makeDelta } from '../../../src/deploy/files/rules/delta.ts';
@@ -22,18 +22,18 @@ const edited = fc.array(fc.oneof(stretch, fc.uint8Array())).map(joinBytes);
 
 // g[verify transfer.delta]
 describe('a delta', () => {
-  it('builds its result, from any base', () => {
-    fc.assert(
+  it('builds its result, from any base', async () => {
+    await fc.assert(
       fc.property(edited, edited, (old, result) => {
         expect(applyDelta(old, makeDelta(old, result), result.length)).toEqual(result);
       }),
     );
   });
 
-  it('is hardly longer than an insertion that some kilobytes of the base follow', () => {
+  it('is hardly longer than an insertion that some kilobytes of the base follow', async () => {
     // After many new bytes, the search takes long steps, so it can miss a rest of some hundred bytes.
     const old = noise('base', 8_000);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(1_000), fc.nat(20_000), (at, length) => {
         const result = joinBytes([old.subarray(0, at), noise('new', length), old.subarray(at)]);
         expect(makeDelta(old, result).length).toBeLessThan(length + 40);
@@ -42,8 +42,8 @@ describe('a delta', () => {
     );
   });
 
-  it('is refused when it is cut short, prolonged, or meant for another size', () => {
-    fc.assert(
+  it('is refused when it is cut short, prolonged, or meant for another size', async () => {
+    await fc.assert(
       fc.property(edited, fc.nat(), (result, cut) => {
         const delta = makeDelta(base, result);
         expect(applyDelta(base, delta.subarray(0, cut % delta.length), result.length)).toBeNull();
@@ -53,8 +53,8 @@ describe('a delta', () => {
     );
   });
 
-  it('with any changed bytes is refused, or builds the expected size', () => {
-    fc.assert(
+  it('with any changed bytes is refused, or builds the expected size', async () => {
+    await fc.assert(
       fc.property(edited, fc.array(fc.tuple(fc.nat(30), fc.nat(255))), (result, changes) => {
         const delta = makeDelta(base, result);
         for (const [at, byte] of changes) delta[at] = byte;

@@ -1,5 +1,5 @@
 /** Manifests and frames: what is written is read back, and anything else is refused without a throw. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   blockBytes,
@@ -43,8 +43,8 @@ describe('a manifest', () => {
     expect(readManifest(bytes).ok).toBe(true);
   });
 
-  it('has the same bytes for any order of its files, and gives them back', () => {
-    fc.assert(
+  it('has the same bytes for any order of its files, and gives them back', async () => {
+    await fc.assert(
       fc.property(files, (listed) => {
         const read = readManifest(directory(listed));
         expect(read.ok && new Set(read.value.files)).toEqual(new Set(listed));
@@ -53,8 +53,8 @@ describe('a manifest', () => {
     );
   });
 
-  it('with a changed byte is refused, or is the one spelling of other files', () => {
-    fc.assert(
+  it('with a changed byte is refused, or is the one spelling of other files', async () => {
+    await fc.assert(
       fc.property(files, fc.nat(), fc.nat(255), (listed, place, byte) => {
         const bytes = directory(listed);
         bytes[place % bytes.length] = byte;
@@ -106,8 +106,8 @@ describe('a frame for files', () => {
     fc.record({ type: fc.constant('news'), id }),
   );
 
-  it('is read as it was written', () => {
-    fc.assert(
+  it('is read as it was written', async () => {
+    await fc.assert(
       fc.property(
         frames,
         (value) => void expect(readFileFrame(encodeFileFrame(value))).toEqual({ ok: true, value }),
@@ -115,14 +115,14 @@ describe('a frame for files', () => {
     );
   });
 
-  it('is refused when a request is cut short, or asks beyond a limit', () => {
+  it('is refused when a request is cut short, or asks beyond a limit', async () => {
     const beyond = fc.constantFrom(
       { length: 2 ** 17 + 1 },
       { length: 2 ** 17, takesPacked: true },
       { offset: 2 ** 32 - 1 },
       { hops: 9 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(request, beyond, fc.nat(78), (valid, change, length) =>
         [encodeFileFrame({ ...valid, ...change }), encodeFileFrame(valid).subarray(0, length)].every(
           (bytes) => !readFileFrame(bytes).ok,

@@ -1,6 +1,6 @@
 /** Which keys and signatures are refused before any library sees them, and how a key becomes a name. */
 import { Point } from '@noble/ed25519';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decodeHex,
@@ -86,8 +86,8 @@ describe('keys and SubjectPublicKeyInfo', () => {
   });
 
   // g[verify read.no-throw]
-  it('answers arbitrary bytes with a verdict', () => {
-    fc.assert(
+  it('answers arbitrary bytes with a verdict', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         expect(keyOfSpki(bytes).ok).toBe(false);
       }),

@@ -1,5 +1,5 @@
 /** The signed bytes, and that a signature is invalid for any other content or domain. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   canonicalBytes,
@@ -49,8 +49,8 @@ describe('canonicalText', () => {
   });
 
   // g[verify payload.canonical]
-  it('does not depend on the order in which members were written', () => {
-    fc.assert(
+  it('does not depend on the order in which members were written', async () => {
+    await fc.assert(
       fc.property(wireJson, fc.nat(), (value, seed) => {
         expect(canonicalText(reordered(value, seed))).toBe(canonicalText(value));
       }),
@@ -86,8 +86,8 @@ describe('signing a payload', () => {
   });
 
   // g[verify payload.signed-bytes]
-  it('verifies after signing, whatever the content and the order', () => {
-    fc.assert(
+  it('verifies after signing, whatever the content and the order', async () => {
+    await fc.assert(
       fc.property(wireJson, fc.nat(), (content, seed) => {
         const payload = { ...examplePayload(), content };
         const { signed } = signPayload(payload, leader);
@@ -99,9 +99,9 @@ describe('signing a payload', () => {
   });
 
   // g[verify payload.signed-bytes]
-  it('refuses a payload with any one byte of its canonical form changed', () => {
+  it('refuses a payload with any one byte of its canonical form changed', async () => {
     const { signed, digest } = signPayload(examplePayload(), leader);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(digest.signedBytes.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
         const bytes = digest.signedBytes.slice();
         bytes[at] = (bytes[at] ?? 0) ^ change;

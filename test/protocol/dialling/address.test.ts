@@ -1,5 +1,5 @@
 /** Network addresses: which texts are valid, and their canonical form. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   type AddressKind,
@@ -86,13 +86,13 @@ describe('reading an address', () => {
     expect(parseAddress(text)?.kind).toBe(kind);
   });
 
-  it('formats a parsed address in a way that parses to the same address', () => {
+  it('formats a parsed address in a way that parses to the same address', async () => {
     const port = fc.integer({ min: 1, max: 65_535 });
     const ip = fc.oneof(
       fc.ipV4(),
       fc.ipV6().map((text) => `[${text}]`),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(ip, port, (host, number) => {
         const address = parseAddress(`${host}:${number}`);
         if (address === null) throw new Error(`${host}:${number} was not read`);
@@ -101,7 +101,9 @@ describe('reading an address', () => {
     );
   });
 
-  it('never throws for any text', () => {
-    fc.assert(fc.property(fc.string(), (text) => [null, text].includes(normaliseAddress(text) && text)));
+  it('never throws for any text', async () => {
+    await fc.assert(
+      fc.property(fc.string(), (text) => [null, text].includes(normaliseAddress(text) && text)),
+    );
   });
 });

@@ -1,5 +1,5 @@
 /** The address book: the order and the limits of the addresses that a node keeps for each member. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   addConfigured,
@@ -123,8 +123,8 @@ describe('the address book', () => {
   });
 
   // g[verify dial.bounds] g[verify hint.separate]
-  it('stays bounded and in dialling order whatever happens, and hints never push others out', () => {
-    fc.assert(
+  it('stays bounded and in dialling order whatever happens, and hints never push others out', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         let list: readonly KnownAddress[] = [known(50, 'configured'), known(51, 'configured')];
         for (const change of steps) {

@@ -1,5 +1,5 @@
 /** Which addresses a node accepts from peers, and which ones it sends them. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seedRandom } from '../../../src/protocol/crypto/random.ts';
 import { parseAddress } from '../../../src/protocol/dialling/address.ts';
@@ -101,7 +101,7 @@ describe('judging hints', () => {
   });
 
   // g[verify hint.members] g[verify hint.addresses]
-  it('accepts only dialable addresses of other members, whatever it is sent', () => {
+  it('accepts only dialable addresses of other members, whatever it is sent', async () => {
     const host = fc.oneof(
       fc.ipV4(),
       fc.ipV6().map((text) => `[${text}]`),
@@ -117,7 +117,7 @@ describe('judging hints', () => {
         .map(([fp, list]) => entry(fp, ...list)),
       { maxLength: 80 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (list) => {
         for (const { fingerprint, addresses: accepted } of judgeHints(list, hintContext).accepted) {
           expect(fingerprint).toBe(member);

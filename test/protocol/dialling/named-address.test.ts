@@ -1,5 +1,5 @@
 /** Addresses as operators give them for a peer: an IP address or a host name, with a port. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   namedAddressCharactersMax,
@@ -49,8 +49,8 @@ describe('the address of a peer', () => {
     expect(peerAddressProblem(text)).toContain(problem);
   });
 
-  it('has one canonical text, within its bound', () => {
-    fc.assert(
+  it('has one canonical text, within its bound', async () => {
+    await fc.assert(
       fc.property(fc.domain(), fc.integer({ min: 1, max: 65_535 }), (name, port) => {
         const canonical = normalisePeerAddress(`${name}:${port}`);
         if (canonical === null) return;

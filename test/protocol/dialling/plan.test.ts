@@ -1,5 +1,5 @@
 /** Which peers a round of the dial loop dials, and which links it gives up. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type RandomState, seedRandom } from '../../../src/protocol/crypto/random.ts';
 import { restDelay, roundDelay } from '../../../src/protocol/dialling/back-off.ts';
@@ -217,14 +217,14 @@ describe('planning a round', () => {
   });
 
   // g[verify dial.parallel] g[verify dial.enough]
-  it('never dials more than it may, nor anybody linked, resting or without address', () => {
+  it('never dials more than it may, nor anybody linked, resting or without address', async () => {
     const phase = fc.constantFrom('idle', 'dialling', 'settling', 'resting') as fc.Arbitrary<
       BookRow['phase']
     >;
     const rows = fc.array(fc.record({ phase, linked: fc.boolean(), addressed: fc.boolean() }), {
       maxLength: 40,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(rows, fc.integer({ min: 0, max: 32 }), fc.integer(), (list, unverifiedLeft, seed) => {
         const book = bookOf(list.length, (index) => ({
           phase: list[index - 1]?.phase ?? 'idle',

@@ -1,6 +1,6 @@
 /** Text as bytes, and values as canonical text, compared with the platform and the reference package. */
 import canonicalize from 'canonicalize';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { readCanonicalObject } from '../../../src/protocol/encoding/read-canonical.ts';
 import {
@@ -14,11 +14,11 @@ import { wireJson } from '../fixtures.ts';
 
 const encoder = new TextEncoder();
 
-it('any text is encoded, joined and measured as UTF-8', () => {
+it('any text is encoded, joined and measured as UTF-8', async () => {
   const text = fc
     .tuple(fc.oneof(fc.string(), fc.string({ unit: 'binary' })), fc.nat(700))
     .map(([unit, times]) => unit.repeat(times));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text), fc.nat(9_000), (texts, bytesMax) => {
       const made = texts.map((one) => joinBytes([utf8Bytes(one), utf8Bytes('.')]));
       expect(made.map((bytes) => Buffer.from(bytes).toString())).toEqual(texts.map((one) => `${one}.`));
@@ -31,9 +31,9 @@ it('any text is encoded, joined and measured as UTF-8', () => {
 });
 
 // g[verify payload.canonical]
-it('values have the canonical text of the reference package, and only that text is read as canonical', () => {
+it('values have the canonical text of the reference package, and only that text is read as canonical', async () => {
   const reference = canonicalize as unknown as (value: unknown) => string;
-  fc.assert(
+  await fc.assert(
     fc.property(wireJson, (value) => {
       const text = reference(value);
       expect([canonicalText(value), canonicalText(JSON.parse(text))]).toEqual([text, text]);

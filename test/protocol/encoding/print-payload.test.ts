@@ -1,6 +1,6 @@
 /** The leader signs the bytes of `printPayload`, and members verify the canonical form. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { canonicalText } from '../../../src/protocol/encoding/canonical.ts';
 import { entriesOf } from '../../../src/protocol/encoding/canonical-entries.ts';
@@ -8,12 +8,12 @@ import { printPayload } from '../../../src/protocol/encoding/print-payload.ts';
 import type { Json } from '../../../src/protocol/types.ts';
 
 // g[verify payload.canonical]
-it('prints the canonical form, also of a payload that shares entries with an earlier one', () => {
+it('prints the canonical form, also of a payload that shares entries with an earlier one', async () => {
   const value = fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme' }) as fc.Arbitrary<Json>;
   const splices = fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.array(value, { maxLength: 2 })), {
     maxLength: 4,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.dictionary(fc.string(), value, { maxKeys: 3 }),
       fc.array(value),

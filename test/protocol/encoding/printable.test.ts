@@ -1,5 +1,5 @@
 /** Makes text from the network safe to print on a terminal. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { printable } from '../../../src/protocol/index.ts';
 
@@ -23,8 +23,8 @@ describe('printable', () => {
   });
 
   // g[verify read.printable]
-  it('never lets a control character through, whatever the text', () => {
-    fc.assert(
+  it('never lets a control character through, whatever the text', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 60 }), fc.nat(20), (text, charactersMax) => {
         const shown = printable(text, charactersMax);
         expect(shown).not.toMatch(/[\p{Cc}\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/u);

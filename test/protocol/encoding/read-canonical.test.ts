@@ -1,5 +1,5 @@
 /** The reader of canonical JSON takes one text for each value. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readCanonicalObject } from '../../../src/protocol/encoding/read-canonical.ts';
 import { canonicalText, jsonDepthMax, jsonValuesMax, parseStrictJson } from '../../../src/protocol/index.ts';
@@ -21,10 +21,10 @@ function nested(depth: number): string {
 
 describe('the reader of canonical JSON', () => {
   // g[verify read.canonical]
-  it('reads payloads in canonical form as the strict reader does', () => {
+  it('reads payloads in canonical form as the strict reader does', async () => {
     const known = bytes(canonicalText(examplePayload()));
     expect(readCanonicalObject(known)).toEqual(examplePayload());
-    fc.assert(
+    await fc.assert(
       fc.property(wireJson, (content) => {
         const text = bytes(canonicalText({ ...examplePayload(), content }));
         expect(readCanonicalObject(text)).toEqual(readStrictly(text));

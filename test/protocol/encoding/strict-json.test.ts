@@ -1,5 +1,5 @@
 /** The strict JSON reader: what it accepts and refuses, its linear running time, and that it never throws. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   canonicalText,
@@ -20,8 +20,8 @@ function refusalOf(text: string): JsonRefusalCode | 'taken' {
 }
 
 describe('parseStrictJson', () => {
-  it('reads what JSON.parse reads, from any value that may travel', () => {
-    fc.assert(
+  it('reads what JSON.parse reads, from any value that may travel', async () => {
+    await fc.assert(
       fc.property(wireJson, fc.boolean(), (value, indented) => {
         const text = JSON.stringify(value, null, indented ? '\t' : undefined);
         expect(read(text)).toEqual({ ok: true, value });
@@ -127,11 +127,11 @@ describe('parseStrictJson', () => {
   });
 
   // g[verify read.no-throw]
-  it('answers arbitrary bytes with a verdict', () => {
+  it('answers arbitrary bytes with a verdict', async () => {
     const almostJson = fc
       .string({ unit: fc.constantFrom(...'{}[]",:\\u0d8e-.1 truefalsn'), maxLength: 40 })
       .map(bytes);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 60 }), almostJson), (input) => {
         const result = parseStrictJson(input);
         if (!result.ok) {

@@ -1,5 +1,5 @@
 /** Random events for the broadcast tree: it never sends to a closed link and never sends a redundant copy. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   handleInTree,
@@ -118,8 +118,8 @@ function judge(links: ReadonlyMap<string, Known>, output: TreeOutput): void {
 
 describe('whatever happens to a node', () => {
   // g[verify gossip.once]
-  it('nothing goes over a closed link, no payload twice unless the peer asks, and none to a peer that holds it', () => {
-    fc.assert(
+  it('nothing goes over a closed link, no payload twice unless the peer asks, and none to a peer that holds it', async () => {
+    await fc.assert(
       fc.property(turns, (taken) => {
         const links = new Map<string, Known>();
         let state = holding('p5');

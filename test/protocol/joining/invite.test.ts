@@ -1,5 +1,5 @@
 /** The string an operator copies from one node to another. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decodeBase64url,
@@ -77,9 +77,9 @@ describe('an invite', () => {
   });
 
   // g[verify payload.invite]
-  it('notices any one character lost or changed', () => {
+  it('notices any one character lost or changed', async () => {
     const text = encodeInvite(invite);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(text.length - 1), fc.constantFrom('', 'A', 'z', '-', '!'), (at, replacement) => {
         const changed = text.slice(0, at) + replacement + text.slice(at + 1);
         if (changed !== text) expect(decodeInvite(changed).ok).toBe(false);
@@ -124,9 +124,9 @@ describe('an invite', () => {
   });
 
   // g[verify read.no-throw]
-  it('answers arbitrary text with a verdict', () => {
+  it('answers arbitrary text with a verdict', async () => {
     const wrapped = fc.json().map((json) => `grove1:${encodeBase64url(new TextEncoder().encode(json))}`);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), wrapped), (text) => {
         const result = decodeInvite(text);
         expect(!result.ok && result.reason.message).toMatch(/\S/);
@@ -169,8 +169,8 @@ describe('inviteFromParts', () => {
 });
 
 describe('base64url', () => {
-  it('agrees with the platform’s and reads back', () => {
-    fc.assert(
+  it('agrees with the platform’s and reads back', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const text = encodeBase64url(bytes);
         expect(text).toBe(Buffer.from(bytes).toString('base64url'));

@@ -1,5 +1,5 @@
 /** A payload shares its unchanged parts with the one before it, and what was found out about them. None of that may change a result. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   allValues,
@@ -90,9 +90,9 @@ function draft(current: Payload, wanted: Change) {
   return drafted.ok ? (drafted.value.unchanged ? 'unchanged' : drafted.value.json) : drafted.reason.message;
 }
 
-it('drafts, prints, patches and compares as it does for payloads that share nothing', () => {
+it('drafts, prints, patches and compares as it does for payloads that share nothing', async () => {
   let published = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { minLength: 25, maxLength: 25 }), (changes) => {
       let json = toJson({ ...start, groups: [{ name: 'north', members: [member.fingerprint] }] });
       for (const changeOn of changes) {

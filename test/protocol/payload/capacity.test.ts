@@ -1,6 +1,6 @@
 /** The room in a version and its limit, with the reference fleet as drafts. */
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readCanonicalObject } from '../../../src/protocol/encoding/read-canonical.ts';
 import {
@@ -234,7 +234,7 @@ describe('the next version', () => {
   });
 
   // g[verify payload.patch]
-  it('is what its bytes say, wherever splices cut a list', () => {
+  it('is what its bytes say, wherever splices cut a list', async () => {
     const payload = { a: [1, 22, 'é', [3], 4, { b: 5 }], c: [] };
     const canonical = canonicalBytes(payload);
     const step = fc.tuple(
@@ -242,7 +242,7 @@ describe('the next version', () => {
       fc.nat(3),
       fc.constantFrom('', '', '7', ',', ',7', '7,', '"', '[', ']', '],"b":['),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 3 }), (steps) => {
         let end = 0;
         const splices = steps.map(([gap, removed, text]): Splice => {

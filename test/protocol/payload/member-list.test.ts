@@ -1,13 +1,13 @@
 /** Lists of members: found by their order alone. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isListed, memberFingerprints, missingFrom } from '../../../src/protocol/index.ts';
 
 const fingerprint = fc.integer({ min: 0, max: 99 }).map((number) => String(number).padStart(4, '0'));
 
 describe('a list of members', () => {
-  it('holds exactly those that a search from end to end would find', () => {
-    fc.assert(
+  it('holds exactly those that a search from end to end would find', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fingerprint), fingerprint, (some, asked) => {
         const members = some.toSorted();
         expect(members.every((one) => isListed(members, one))).toBe(true);
@@ -16,8 +16,8 @@ describe('a list of members', () => {
     );
   });
 
-  it('lists the members that another list has and this one does not', () => {
-    fc.assert(
+  it('lists the members that another list has and this one does not', async () => {
+    await fc.assert(
       fc.property(fc.uniqueArray(fingerprint), fc.uniqueArray(fingerprint), (before, after) => {
         expect(missingFrom(before.toSorted(), after.toSorted())).toEqual(
           before.toSorted().filter((one) => !after.includes(one)),

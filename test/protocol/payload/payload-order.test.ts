@@ -1,5 +1,5 @@
 /** Which of two payloads is newer: one total order, whatever the terms. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   formatTermChain,
@@ -35,8 +35,8 @@ const version = fc
 
 describe('the order of payloads', () => {
   // g[verify terms.order]
-  it('is an order: of two payloads one is later, unless terms and number are equal, and three make no cycle', () => {
-    fc.assert(
+  it('is an order: of two payloads one is later, unless terms and number are equal, and three make no cycle', async () => {
+    await fc.assert(
       fc.property(version, version, version, (a, b, c) => {
         const isFork = a.termChain === b.termChain && a.seq === b.seq;
         expect([isLater(a, b), isLater(b, a)].filter(Boolean)).toHaveLength(isFork ? 0 : 1);
@@ -69,8 +69,8 @@ describe('the order of payloads', () => {
 });
 
 describe('the line of a payload', () => {
-  it('reads back as it was written, and is absent for the first issue of a founder', () => {
-    fc.assert(
+  it('reads back as it was written, and is absent for the first issue of a founder', async () => {
+    await fc.assert(
       fc.property(line, (terms) => {
         expect(parseTermChain(formatTermChain(terms))).toEqual(terms);
       }),

@@ -1,5 +1,5 @@
 /** A patch applied to its base gives the canonical bytes of the next payload, for any change. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   applySplices,
@@ -38,8 +38,8 @@ const changed = fc
 
 describe('the difference of two payloads', () => {
   // g[verify payload.patch]
-  it('applied to the canonical bytes of the first payload gives those of the second', () => {
-    fc.assert(
+  it('applied to the canonical bytes of the first payload gives those of the second', async () => {
+    await fc.assert(
       fc.property(changed, changed, (before, after) => {
         const base = canonicalBytes(before);
         const next = canonicalBytes(after);
@@ -52,9 +52,9 @@ describe('the difference of two payloads', () => {
   });
 
   // g[verify payload.patch]
-  it('works for payloads with other fields, and for any two objects', () => {
+  it('works for payloads with other fields, and for any two objects', async () => {
     const object = fc.dictionary(fc.constantFrom('a', 'b', '"', 'é', 'è', 'aa'), wireJson, { maxKeys: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(object, object, (before, after) => {
         const [base, next] = [canonicalBytes(before), canonicalBytes(after)];
         expect(applySplices(base, diffCanonical(base, next))).toEqual(next);
@@ -215,7 +215,7 @@ describe('splices from a peer', () => {
   });
 
   // g[verify message.patch]
-  it('give the payload that stands in the patched bytes, however they were cut', () => {
+  it('give the payload that stands in the patched bytes, however they were cut', async () => {
     const payload = { a: 1, b: 2, c: 3, d: 4, e: 5 };
     const text = '{"a":1,"b":2,"c":3,"d":4,"e":5}';
     // Removes field `a`, appends field `f`, and changes `d` between unchanged neighbours.
@@ -245,7 +245,7 @@ describe('splices from a peer', () => {
         return [at, removed, inserted];
       });
     });
-    fc.assert(
+    await fc.assert(
       fc.property(cuts, (splices) => {
         const message = patched(payload, ...splices);
         if (message === null) return;

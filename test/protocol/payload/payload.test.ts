@@ -1,5 +1,5 @@
 /** The one judgement of a payload's content. Each refusal is shown by changing one thing in a good payload. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   abortReasonOf,
@@ -196,7 +196,7 @@ describe('validatePayload', () => {
   });
 
   // g[verify payload.one-validity] g[verify read.no-throw]
-  it('answers arbitrary JSON with a verdict', () => {
+  it('answers arbitrary JSON with a verdict', async () => {
     const fields = fc.constantFrom(
       'grove_id',
       'seq',
@@ -206,7 +206,7 @@ describe('validatePayload', () => {
       'params',
       'secrets',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fields, wireJson, (field, value) => {
         const result = judge({ ...examplePayload(), [field]: value });
         if (!result.ok) expect(abortReasonOf(result.reason)).toBeTruthy();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   chunksOf,
@@ -59,8 +59,8 @@ const reportOf = (own: OwnDetails, bytesMax: number) => ({ ...detailFields(own, 
 const withoutChunks = <Sent>(sent: Sent): Sent => JSON.parse(JSON.stringify(sent));
 
 // g[verify report.attachments]
-it('a report stays within its size limit, and its attachments complete every list', () => {
-  fc.assert(
+it('a report stays within its size limit, and its attachments complete every list', async () => {
+  await fc.assert(
     fc.property(sites, sizeLimits, fc.boolean(), (own, bytesMax, isBrief) => {
       const fields = detailFields({ ...own, isBrief }, bytesMax);
       expect(JSON.stringify(fields).length).toBeLessThanOrEqual(bytesMax);
@@ -76,8 +76,8 @@ it('a report stays within its size limit, and its attachments complete every lis
 });
 
 // g[verify report.room]
-it('without its attachments a report calls no cut list whole', () => {
-  fc.assert(
+it('without its attachments a report calls no cut list whole', async () => {
+  await fc.assert(
     fc.property(sites, sizeLimits, fc.boolean(), (own, bytesMax, isBrief) => {
       const report = withoutChunks(reportOf({ ...own, isBrief }, bytesMax));
       const { apps = [], cutCount = 0 } = listedAppsOf(report) ?? {};
@@ -168,12 +168,12 @@ function messageOf(numbers: readonly number[]): ReportsMessage {
 }
 
 // g[verify message.chunk]
-it('the receiver has the chunks of every report, however many the link has carried', () => {
+it('the receiver has the chunks of every report, however many the link has carried', async () => {
   const lines = fc.array(fc.array(fc.nat(80), { maxLength: 16, size: 'max' }), {
     minLength: 20,
     maxLength: 30,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(lines, (all) => {
       const [sender, receiver] = [new LinkChunks(), new LinkChunks()];
       for (const message of all.map(messageOf)) {
@@ -203,8 +203,8 @@ it.each([7, '', 'ä', 'x'.repeat(2_001)])('a chunk of the wrong form is malforme
 });
 
 // g[verify trial.watched-names]
-it('gives watched names only the room that is left, and changes no other field for them', () => {
-  fc.assert(
+it('gives watched names only the room that is left, and changes no other field for them', async () => {
+  await fc.assert(
     fc.property(sites, sizeLimits, fc.nat(70), fc.boolean(), (own, bytesMax, count, isBrief) => {
       const watched = names('flag', count);
       const plain = detailFields({ ...own, isBrief }, bytesMax);

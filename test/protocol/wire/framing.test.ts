@@ -1,5 +1,5 @@
 /** Cutting a stream into lines: the same verdict however it arrives, and bounded in time and memory. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LineSplitter, lineBytesMax, shortLineBytesMax } from '../../../src/protocol/index.ts';
 
@@ -31,7 +31,7 @@ const padded = (type: string, length: number) => {
 
 describe('LineSplitter', () => {
   // g[verify read.framing]
-  it('gives the same lines and the same refusal however the stream is cut', () => {
+  it('gives the same lines and the same refusal however the stream is cut', async () => {
     const line = fc.oneof(
       fc.string({ maxLength: 20 }).map((value) => value.replaceAll('\n', '')),
       fc
@@ -57,7 +57,7 @@ describe('LineSplitter', () => {
         expect(split(stream, cuts)).toEqual(split(stream, []));
       },
     );
-    fc.assert(property, { numRuns: 200 });
+    await fc.assert(property, { numRuns: 200 });
   });
 
   // g[verify read.framing]

@@ -1,5 +1,5 @@
 /** Which of a peer's links to keep, and when two machines hold one key. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { judgeBoot, judgeDuplicateLinks, type PeerLink } from '../../../src/protocol/index.ts';
 
@@ -63,13 +63,13 @@ describe('judgeDuplicateLinks', () => {
     });
   });
 
-  it('leaves at most one greeted link, and both sides the same one', () => {
+  it('leaves at most one greeted link, and both sides the same one', async () => {
     const pair = fc.record({
       weDialled: fc.boolean(),
       greeted: fc.boolean(),
       boot: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(pair, { maxLength: 6 }), (pairs) => {
         const seenFrom = (side: boolean) =>
           pairs.map(({ weDialled, greeted }, index) =>

@@ -1,5 +1,5 @@
 /** Reads and writes each message between nodes, and refuses it for every invalid field. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   closeCodeName,
@@ -60,8 +60,8 @@ describe('every message', () => {
   );
 
   // g[verify message.one-object-a-line]
-  it('reads back as it was written, from one line without a line break', () => {
-    fc.assert(
+  it('reads back as it was written, from one line without a line break', async () => {
+    await fc.assert(
       fc.property(message, (value) => {
         const line = encodeMessage(value);
         expect(line.includes(0x0a)).toBe(false);
@@ -72,14 +72,14 @@ describe('every message', () => {
   });
 
   // g[verify read.no-throw]
-  it('gets a verdict whatever the bytes', () => {
+  it('gets a verdict whatever the bytes', async () => {
     const type = fc.constantFrom('hello', 'version', 'peers', 'abort', 'later');
     const shaped = fc.tuple(type, wireJson).map(([name, value]) => {
       const fields =
         typeof value === 'object' && value !== null && !Array.isArray(value) ? value : { reason: value };
       return bytes(JSON.stringify({ ...fields, type: name }));
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 80 }), shaped), (line) => {
         const result = parseMessage(line);
         if (!result.ok) expect(result.reason.detail).not.toBe('');

@@ -4,7 +4,6 @@ import * as z from 'zod';
 import {
   isFollowable,
   isName,
-  isWellFormed,
   nameRule,
   paramKinds,
   sourceAdvice,
@@ -76,7 +75,7 @@ export const text = z
         : 'must be text';
     },
   })
-  .refine(isWellFormed, 'holds half a character')
+  .refine((text) => text.isWellFormed(), 'holds half a character')
   .refine((value) => !value.includes('\0'), 'holds a NUL');
 
 /** Quotes around a number or a truth value, and capitals in a word of a list, leave no doubt about what is meant. */

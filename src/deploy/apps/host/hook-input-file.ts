@@ -31,7 +31,7 @@ export function openInputFile(
     rmSync(path);
     // Only the file's owner can open /dev/stdin.
     if (uid !== undefined) fchownSync(reader, uid, -1);
-    for (let at = 0; at < bytes.length; ) at += writeSync(writer, bytes, at);
+    for (let at = 0; at < bytes.length;) at += writeSync(writer, bytes, at);
     return reader;
   } catch {
     // No such file system, or no room in it: a socket does as well for nearly every command.

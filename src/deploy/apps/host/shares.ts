@@ -29,7 +29,7 @@ function currentPoints(): ReadonlySet<string> {
 export function shareOf(path: string): { readonly point: string; readonly path: string } | null {
   const points = currentPoints();
   const names = points.size === 0 ? [] : path.split('/');
-  for (let [here, links] = ['/', 0]; names.length > 0 && links < linksMax; ) {
+  for (let [here, links] = ['/', 0]; names.length > 0 && links < linksMax;) {
     const next = join(here, names.shift() ?? '');
     if (points.has(next)) return innermostShare(points, join(next, ...names), next);
     const link = linkAt(next);

@@ -37,8 +37,7 @@ export interface ActionFailure {
 }
 
 export type ActionOutcome<Result> =
-  | { readonly ok: true; readonly result: Result }
-  | { readonly ok: false; readonly failure: ActionFailure };
+  { readonly ok: true; readonly result: Result } | { readonly ok: false; readonly failure: ActionFailure };
 
 export type Done<Result> = (outcome: ActionOutcome<Result>) => void;
 

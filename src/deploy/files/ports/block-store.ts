@@ -12,8 +12,7 @@ export interface StoredObject extends ObjectRef {
 }
 
 export type PutRefusal =
-  | { readonly kind: 'wrong-bytes' }
-  | { readonly kind: 'not-written'; readonly detail: string };
+  { readonly kind: 'wrong-bytes' } | { readonly kind: 'not-written'; readonly detail: string };
 
 export interface BlockStore {
   /** Judges by name and size, without reading the object. */

@@ -87,7 +87,7 @@ export class BaseFinder {
     const shared = ({ sha256 }: ObjectRef) =>
       this.#sketches.get(sha256)?.filter((hash) => lacking.has(hash)) ?? [];
     const blocks: ObjectRef[] = [];
-    for (let useful = candidates; blocks.length < basesMax; ) {
+    for (let useful = candidates; blocks.length < basesMax;) {
       useful = useful.filter((block) => shared(block).length >= sharedHashesMin);
       const counts = useful.map((block) => shared(block).length);
       const best = useful[counts.indexOf(Math.max(...counts))];

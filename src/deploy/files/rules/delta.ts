@@ -31,7 +31,7 @@ export function makeDelta(base: Uint8Array, result: Uint8Array): Uint8Array {
     done = at + length;
     distance += change;
   };
-  for (let at = 0; at + keyBytes <= result.length; ) {
+  for (let at = 0; at + keyBytes <= result.length;) {
     let from = at + distance;
     let length = equalBytes(base, from, result, at);
     if (length < nearCopyBytesMin) {

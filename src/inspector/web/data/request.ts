@@ -10,8 +10,7 @@ import type {
 } from '../../contract.ts';
 
 export type Answer<Result> =
-  | { readonly ok: true; readonly value: Result }
-  | { readonly ok: false; readonly refusal: OperatorRefusal };
+  { readonly ok: true; readonly value: Result } | { readonly ok: false; readonly refusal: OperatorRefusal };
 
 /** The page comes from the node that it asks, so results are those of this release. */
 export async function request<Name extends MethodName>(
