@@ -235,3 +235,16 @@ it('a revoked machine is not taken for its successor with the same label', async
   expect(text).not.toContain('shop-2: revoked');
   expect(text).toContain('(an earlier machine, replaced by the present shop-2)');
 });
+
+it('counts surplus words and shows none, because an unquoted password falls into several', async () => {
+  const { exitCode, stdout, stderr } = await ctl([
+    'set',
+    'db-password',
+    'correct',
+    'horse',
+    '--kind',
+    'password',
+  ]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('Expected 2 arguments but got 3.')]);
+  expect(stdout + stderr).not.toMatch(/correct|horse/);
+});

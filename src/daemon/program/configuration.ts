@@ -17,6 +17,7 @@ import {
   onRepeatedOption,
   showsValue,
   withoutEmptyFields,
+  withoutSurplusWords,
 } from '../../text/index.ts';
 import { describeProblems, type FileProblem, YamlFile, YamlValues } from '../../text/yaml/index.ts';
 import type { InspectorSettings } from '../node-inspector.ts';
@@ -117,7 +118,7 @@ function readCommandLine(argv: readonly string[]): CommandLine {
     .configureOutput({
       writeOut: (out) => (text += fitColumns(out, columnsDefault)),
       getOutHelpWidth: () => Number.POSITIVE_INFINITY,
-      writeErr: (out) => (text += withoutUrlSecrets(out)),
+      writeErr: (out) => (text += withoutUrlSecrets(withoutSurplusWords(out))),
     });
   // A unit or a container may add an option to its defaults, and the node must still start.
   const warnings: string[] = [];
