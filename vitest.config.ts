@@ -62,7 +62,6 @@ class LongFilesFirst extends BaseSequencer {
   }
 }
 
-/** The projects do not extend the root, because `--maxWorkers` would then have no effect on them. */
 function project({
   execArgv = [],
   setupFiles = [],

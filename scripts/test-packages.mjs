@@ -5,7 +5,7 @@
  *
  * It needs root, and on Debian for x64:
  *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev gnupg lintian binutils-aarch64-linux-gnu libstdc++6-arm64-cross libatomic1-arm64-cross qemu-user-static
- * The first run fetches Debian and compiles SQLite; both are kept in node_modules/.cache/packages.
+ * The first run fetches Debian, which is kept in node_modules/.cache/packages.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';

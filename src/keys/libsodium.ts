@@ -1,6 +1,6 @@
 /** Ed25519 of libsodium, from the optional package `sodium-native`. Every payload waits for a verification on each hop. */
 import { createRequire } from 'node:module';
-import { decodeHex } from '../protocol/index.ts';
+import { decodeHex, refuseOlderNode } from '../protocol/index.ts';
 import type { Result } from '../protocol/types.ts';
 import { type Ed25519Library, seedOf } from './ed25519-library.ts';
 
@@ -23,6 +23,7 @@ export function loadLibsodium(): Result<Ed25519Library, string> {
 }
 
 function load(): Result<Ed25519Library, string> {
+  refuseOlderNode(process.versions.node);
   try {
     return { ok: true, value: libraryOf(createRequire(import.meta.url)('sodium-native') as Sodium) };
   } catch (error) {

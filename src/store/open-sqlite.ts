@@ -11,10 +11,6 @@ export function openSqlite(
   content: string | Buffer,
   options: SqliteDatabase.Options,
 ): SqliteDatabase.Database {
-  // npm installs Grove on an older Node too. That one would misjudge the free space, and the node would drop its history to make room.
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major < 26 || (major === 26 && minor < 1))
-    throw new Error(`Grove needs Node.js 26.1 or newer, and this is ${process.versions.node}`);
   try {
     return new SqliteDatabase(content, options);
   } catch (cause) {

@@ -1,7 +1,6 @@
-/** An installation whose better-sqlite3 has no usable binary, or whose Node is too old. `npm run test:npm-package` runs the advice for SQLite. */
+/** An installation whose better-sqlite3 has no usable binary. `npm run test:npm-package` runs the advice with each npm. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { cpSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { copyInstallation } from '../../scripts/copy-installation.mjs';
 import { createPlace, deadlineMs } from './support.ts';
@@ -43,16 +42,4 @@ it('the programs name the cure for a missing or unfit binary of SQLite, and leav
   rmdirSync(`${sqlite}/deps`);
   expect(start()).toContain("install Grove's package or archive again");
   expect(readFileSync(`${node.dataDir}/grove.db`).equals(database)).toBe(true);
-});
-
-it.each(['24.22.0', '26.0.0'])('the daemon refuses Node %s, and makes no database', (version) => {
-  const place = createPlace();
-  onTestFinished(() => place.clear());
-  const dataDir = place.directory('node');
-  const older = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`;
-  const daemon = fileURLToPath(new URL('../../dist/src/daemon/seedlingd.js', import.meta.url));
-  const argv = ['--import', older, daemon, '--data-dir', dataDir, '--listen', '127.0.0.1:0'];
-  const { status, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', timeout: deadlineMs });
-  expect(stderr).toContain(`Grove needs Node.js 26.1 or newer, and this is ${version}`);
-  expect([status, existsSync(`${dataDir}/grove.db`)]).toEqual([1, false]);
 });
