@@ -85,7 +85,7 @@ export async function tryRun(site, image, repository) {
   const restarted = await tried(`${onOther} -- sh -c '${restart}'`);
   assert.equal(restarted.status, 255);
   assert.match(restarted.output, /result unknown/);
-  await other.shows('ls /srv; journalctl -u seedling-helper', /whole.*starts with.*exited with 9/s);
+  await other.shows('ls /srv; journalctl -t seedling-helper', /whole.*starts with.*exited with 9/s);
   say(
     'a command outlives the restart of Grove that it causes: its result is unknown, and the journal has it',
   );
