@@ -12,7 +12,7 @@ import { windowProblems } from './window-problems.ts';
 interface ResolvedParam {
   readonly name: string;
   /** The grove param that it follows. */
-  readonly follows?: string;
+  readonly follows: string | undefined;
   /** `unknown`: a secret that is not opened, a label that is not known, or a required value that is set on the machine. */
   readonly source: 'followed' | 'default' | 'unknown' | 'refused' | 'none';
   /** A mark in place of an unknown value. */
@@ -45,7 +45,8 @@ export function resolveApp(definition: AppDefinition, member: MemberValues): Res
   const ofTemplates = templateProblems(app);
   // A template may fail only for the value that is lacking. Without an optional one, the member still writes its files.
   return {
-    ...app,
+    definition,
+    params: app.params,
     problems: [
       ...(problems.length > 0
         ? [...problems, ...ofTemplates.filter(({ code }) => code === 'false-section')]
@@ -63,7 +64,7 @@ function resolveParam(
 ): { readonly param: ResolvedParam; readonly problem?: AppProblem } {
   const { name, secret: isSecret, required, default_value } = param;
   const as = (source: ResolvedParam['source'], value: string | null) => ({
-    param: { name, ...(follows !== undefined && { follows }), source, value, isSecret },
+    param: { name, follows, source, value, isSecret },
   });
   const unset = as(default_value === null ? 'none' : 'default', default_value);
   if (follows === undefined)
