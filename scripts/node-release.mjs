@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { refuseOlderNode } from '../src/protocol/node-release.ts';
 import { processorOf } from './package-contents.mjs';
 
 /** @typedef {'x64' | 'arm64'} Processor */
@@ -171,12 +172,14 @@ function releaseIn(directory, source) {
   const processor = processorOf(join(directory, 'bin/node'));
   if (processor === null) throw new NodeRefused(`${source} is not a Node for Linux on x64 or arm64`);
   const header = readFileSync(join(directory, versionHeader), 'utf8');
-  const [major = 0, minor = 0, patch] = ['MAJOR', 'MINOR', 'PATCH'].map((part) =>
-    Number(new RegExp(`#define NODE_${part}_VERSION (\\d+)`).exec(header)?.[1] ?? 0),
-  );
-  const version = `${major}.${minor}.${patch}`;
-  if (major < 26 || (major === 26 && minor < 1))
-    throw new NodeRefused(`${source} has Node ${version}, and Grove needs 26.1 or newer`);
+  const version = ['MAJOR', 'MINOR', 'PATCH']
+    .map((part) => new RegExp(`#define NODE_${part}_VERSION (\\d+)`).exec(header)?.[1] ?? 0)
+    .join('.');
+  try {
+    refuseOlderNode(version);
+  } catch (cause) {
+    throw new NodeRefused(`${source}: ${/** @type {Error} */ (cause).message}`, { cause });
+  }
   return { directory, version, processor };
 }
 

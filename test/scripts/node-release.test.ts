@@ -105,8 +105,8 @@ describe('an archive of Node on the disk', () => {
   });
 
   it.each([
-    ['has Node 26.0.0, and Grove needs 26.1 or newer', { version: '26.0.0' }],
-    ['has Node 24.22.0, and Grove needs', { version: '24.22.0' }],
+    ['Grove needs Node.js 26.1 or newer, and this is 26.0.0', { version: '26.0.0' }],
+    ['Grove needs Node.js 26.1 or newer, and this is 24.22.0', { version: '24.22.0' }],
     ['not a Node for Linux on x64 or arm64', { machine: riscv }],
     ['it has no bin/node', { program: 'node.exe' }],
   ])('is refused with "%s"', async (message, content) => {
