@@ -97,7 +97,7 @@ export async function serveMetrics(
   }
 }
 
-/** At the start, because the first request may come while no descriptor is free. */
+/** Loads the metrics when the server starts, because no file descriptor may be free at the first request. */
 async function loadMonitoring() {
   await import('./registry.ts');
   return import('./http-server.ts');

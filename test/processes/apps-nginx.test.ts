@@ -290,7 +290,7 @@ async function answersLike(port: number, wanted: object, said: () => string): Pr
   await expect.poll(() => askOnce(port).catch((error) => `${error}\n${said()}`)).toEqual(wanted);
 }
 
-/** Over a new connection, because a kept one may lead to a worker from before a reload. */
+/** Asks nginx over a new connection, because a kept connection may reach a worker from before the reload. */
 async function askOnce(port: number): Promise<object> {
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
     get({ host: '127.0.0.1', port, agent: false }, resolve).on('error', reject);
