@@ -1,5 +1,5 @@
 /** The rules that apply to requests of every method. */
-import { gunzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { connectOperator, type EventLine, readLocalOperatorKey } from '../../src/operator/index.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';
@@ -63,7 +63,21 @@ describe('a request', () => {
     for (const label of ['van', 'shop']) await server.addMember(label);
     const method = '/grove/rollout';
     const unpacked = await sendRaw(connection, bytes({ method, accept: 'gzip' }), true, gunzipSync);
-    expect(unpacked).toEqual(await sendRaw(connection, bytes({ method })));
+    const plain = await sendRaw(connection, bytes({ method }));
+    expect(unpacked).toEqual(Object.assign({ accept: 'gzip' }, plain));
+  });
+
+  // i[verify request.gzip]
+  it('may be gzip, unless it is damaged or unpacks beyond the limit', async () => {
+    const connection = await raw(await node());
+    const ping = (spaces: number) => gzipSync(`{"method":"/server/ping"}${' '.repeat(spaces)}`);
+    expect(await sendRaw(connection, ping(0))).toHaveProperty('result');
+    expect(await sendRaw(connection, ping(2 ** 20))).toMatchObject({
+      error: { code: 'invalid_request', details: { bytes_max: 2 ** 20 } },
+    });
+    expect(await sendRaw(connection, ping(0).subarray(0, 20))).toMatchObject({
+      error: { code: 'invalid_request', message: expect.stringContaining('damaged gzip') },
+    });
   });
 
   // i[verify request.params]
