@@ -27,8 +27,10 @@ export interface Finding {
   /** The labels of the first 20 members concerned. */
   readonly members?: readonly string[];
   readonly members_count?: number;
-  /** A risk of going back. `kept-data` is also the guard that stops the change. */
+  /** A risk of going back. */
   readonly risk?: 'kept-data' | 'other';
+  /** The code of the guard that stops the change for this mistake, whether or not the request accepted it. */
+  readonly guard?: string;
   /** A sentence to show unchanged. It never holds a value. */
   readonly message: string;
 }
