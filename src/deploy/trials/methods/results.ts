@@ -30,6 +30,8 @@ export interface TrialStatus extends NextSteps {
   readonly plan_lost?: true;
   /** The failures and restarts that began the bake time of this wave again. Absent without any. */
   readonly setbacks?: readonly string[];
+  /** What fails on a member that was set back, while its app tries again. */
+  readonly setback_cause?: string;
   /** The trial was running already when this process began to lead. */
   readonly leader_restarted?: true;
   /** The trial that this one has overtaken, and that the leader takes up again when this one ends. */

@@ -80,12 +80,13 @@ export function runningTrialSummary({
   const machine = trialMachineOf(system.supervisor.system);
   if (machine === undefined || !machine.matches('running')) return null;
   const { reason, refusal, judgement } = machine.context;
-  const { setbacks = [], bake } = judgement ?? {};
+  const { setbacks = [], setback_cause, bake } = judgement ?? {};
   const plain = {
     verdict: null,
     reason: null,
     bake_left_secs: null,
     ...(setbacks.length === 0 ? {} : { setbacks }),
+    ...(setback_cause !== undefined && { setback_cause }),
   };
   if (machine.matches({ running: 'aborting' })) {
     const refused = refusal === null ? '' : `; the abort was refused: ${refusal}`;
