@@ -43,6 +43,6 @@ try {
 
 /** @param {string} source */
 function plain(source) {
-  const { code } = transformSync(source, { loader: 'ts', target: 'es2023', minifyWhitespace: true });
+  const { code } = transformSync(source, { loader: 'ts', target: 'esnext', minifyWhitespace: true });
   return code.replaceAll(/((?:from|import)\s*\(?\s*["']\.{1,2}\/[^"']+)\.ts(["'])/g, '$1.js$2');
 }

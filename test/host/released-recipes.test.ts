@@ -30,6 +30,7 @@ it.each([
   '0.12.0',
   '0.13.0',
   '0.14.0',
+  '0.15.0',
 ] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (release) => {

@@ -236,7 +236,7 @@ const lines = `
   office: set db-password first --kind text
   office: grove apply ~/renewed.env
   office: get db-password
-  office: grove apply ~/replica.env [--accept new-reader]
+  office: grove apply ~/replica.env --accept new-reader
   office: get db-password-replica
   office: grove revert 4 --secrets --dry-run
   office: grove invite {spare} spare
@@ -397,6 +397,9 @@ const lines = `
   office: revert {previous version} banner --on north
   office: revert 4 banner --on-all --dry-run
   office: history --steps
+
+  office: run --on clinic-7 --key ~/daily -- true
+  office: set api-address user:hunter2hunter2@tcp(db:3306)/shop
   office: take-over
 `
   .trim()
