@@ -5,6 +5,7 @@
 
 import type { AnyOperatorEvent } from '../../machines/grove-events.ts';
 import type { Clock, EventDelivery, GroveStore, StoredEvent } from '../../src/ports/index.ts';
+import type { VersionHead } from '../../src/ports/store.ts';
 import { formatTimestamp } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import type { GroveLog } from '../grove-ports.ts';
@@ -21,6 +22,8 @@ const retryMs = 10_000;
 const unwrittenMax = 1_000;
 /** Number of stored events that are read at once for a slow reader. */
 const pageMax = 256;
+/** The events that account for a stored version. */
+const typesOfVersion = ['grove.payload-applied', 'grove.joined', 'gap'];
 const timeDigits = 9;
 const countDigits = 4;
 const countMax = 36 ** countDigits - 1;
@@ -35,6 +38,8 @@ export interface EventLog {
   /** Id of the newest event; an empty string if no event was ever stored. */
   readonly newest: string;
   flush(): void;
+  /** Marks a gap if the last process stored this version, and died before it had written the version's event. */
+  noteMissing(version: VersionHead): void;
   /** Why events could not be read the last time; null while they can. */
   readonly unreadable: string | null;
   close(): void;
@@ -84,18 +89,24 @@ export function createEventLog(parts: {
     }
   }
 
+  function append(event: AnyOperatorEvent): StoredEvent {
+    const { type, actor, ...fields } = event;
+    const id = nextId();
+    const timestamp = formatTimestamp(clock.now());
+    const data = fields as { readonly [key: string]: Json };
+    const stored: StoredEvent =
+      actor === undefined ? { id, type, timestamp, data } : { id, type, timestamp, actor, data };
+    const before = kept.add(stored);
+    schedule(batchMs);
+    for (const reader of readers) reader.appended(stored, before);
+    return stored;
+  }
+
   return {
-    append: (event) => {
-      const { type, actor, ...fields } = event;
-      const id = nextId();
-      const timestamp = formatTimestamp(clock.now());
-      const data = fields as { readonly [key: string]: Json };
-      const stored: StoredEvent =
-        actor === undefined ? { id, type, timestamp, data } : { id, type, timestamp, actor, data };
-      const before = kept.add(stored);
-      schedule(batchMs);
-      for (const reader of readers) reader.appended(stored, before);
-      return stored;
+    append,
+    // i[impl events.answered]
+    noteMissing(version) {
+      if (kept.lacks(version)) append({ type: 'gap', seq: version.seq });
     },
 
     // i[impl events.resume]
@@ -158,6 +169,22 @@ class KeptEvents implements EventSource {
     return stored.length === pageMax ? stored : [...stored, ...this.#unwritten.filter(({ id }) => id > last)];
   }
 
+  /** Whether the log reaches back to the time of this version, and has no event that names it. */
+  lacks({ seq, receivedAt }: VersionHead): boolean {
+    const storedMs = Date.parse(receivedAt);
+    // `receivedAt` is rounded down to a second.
+    if (this.oldest === '' || this.oldest >= idAt(storedMs + 1_000, 0)) return false;
+    for (
+      let page = this.after(idAt(storedMs - 1, 0));
+      page !== null;
+      page = this.after(page.at(-1)?.id ?? '')
+    ) {
+      if (page.length === 0) return true;
+      if (page.some(({ type, data }) => typesOfVersion.includes(type) && data.seq === seq)) break;
+    }
+    return false;
+  }
+
   /** Null when the store fails. */
   #read<Result>(read: () => Result): Result | null {
     return whenStoreFails<Result | null>(
@@ -214,6 +241,10 @@ function idSequence(newest: string | null, now: () => number): () => string {
       lastMs += 1;
       count = 0;
     }
-    return lastMs.toString(36).padStart(timeDigits, '0') + count.toString(36).padStart(countDigits, '0');
+    return idAt(lastMs, count);
   };
+}
+
+function idAt(timeMs: number, count: number): string {
+  return timeMs.toString(36).padStart(timeDigits, '0') + count.toString(36).padStart(countDigits, '0');
 }

@@ -109,8 +109,9 @@ export class EventReader {
       this.#cursor = lostTo;
       if (!this.#offer({ kind: 'gap', from, to: event.id })) return false;
     }
+    const from = this.#cursor;
     this.#cursor = event.id;
-    return this.#offer({ kind: 'event', event });
+    return this.#offer(event.type === 'gap' ? { kind: 'gap', from, to: event.id } : { kind: 'event', event });
   }
 
   #offer(delivery: EventDelivery): boolean {

@@ -79,8 +79,6 @@ export interface MethodCall<Node extends ServedNode = ServedNode> extends Server
   recheckTrust(): void;
   /** The fingerprint of the key that asks, whichever actor the request names. Absent for the page. */
   readonly key?: string;
-  /** The method of the connection's previous request. */
-  readonly previousMethod?: string | undefined;
 }
 
 export type MethodOutcome = Result<Json, Refusal>;

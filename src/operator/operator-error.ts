@@ -2,6 +2,7 @@
  * Errors of the connection between a client and a node. An answer with the field `error` does not count as a failure
  * of the connection.
  */
+import { addAbortListener } from 'node:events';
 import type { DialFailure, LinkClosed } from '../ports/transport.ts';
 import { closeCodes, printable } from '../protocol/index.ts';
 
@@ -26,6 +27,28 @@ export class OperatorError extends Error {
     this.name = 'OperatorError';
     this.failure = failure;
   }
+
+  /** The name under which programs read the failure. */
+  get code(): OperatorFailure {
+    return this.failure;
+  }
+}
+
+/** Gives up waiting for `work` at the signal, with this failure. After the signal, `work` does not begin. */
+export async function unlessAborted<Value>(
+  signal: AbortSignal | undefined,
+  failure: 'unreachable' | 'lost',
+  work: () => Promise<Value>,
+): Promise<Value> {
+  if (signal === undefined) return work();
+  const errorOf = (code: typeof failure) => {
+    const when = code === 'lost' ? 'after' : 'before';
+    return new OperatorError(code, `the request was cancelled ${when} it was sent`, { cause: signal.reason });
+  };
+  if (signal.aborted) throw errorOf('unreachable');
+  const { promise, reject } = Promise.withResolvers<never>();
+  using _listener = addAbortListener(signal, () => reject(errorOf(failure)));
+  return await Promise.race([work(), promise]);
 }
 
 /** A node answered at the address, but does not offer the protocol that was asked for. */

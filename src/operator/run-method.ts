@@ -36,7 +36,11 @@ export async function runMethod(
     // i[impl roles.preview]
     refuseBelow(isDryRun ? dryRunRole : role, call.role, name) ??
     (isChange ? refuseInDowngradeWindow(call.node) : null);
-  return refusal ?? (paged === undefined ? runHandler : runPaged)(name, method, call, params);
+  if (refusal !== null) return refusal;
+  const outcome = await (paged === undefined ? runHandler : runPaged)(name, method, call, params);
+  // i[impl events.answered]
+  if (isChange) call.node.system.events.flush();
+  return outcome;
 }
 
 const schemaOf = memoized((entry: Entry) => entry.params());

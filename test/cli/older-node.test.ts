@@ -43,7 +43,7 @@ async function pretendedNode(answerTo: (method: string) => object) {
 
 it.each([
   ['names no release', {}, 'a Grove before 0.11.0'],
-  ['has 0.13.0', { release: '0.13.0' }, 'Grove 0.13.0'],
+  ['has 0.14.0', { release: '0.14.0' }, 'Grove 0.14.0'],
 ])('a node that %s is refused in a sentence, and gets no change', async (_what, release, runs) => {
   const unknown = { error: { code: 'invalid_request', message: 'no such field' } };
   const { asked, run } = await pretendedNode((method) =>
@@ -59,7 +59,7 @@ it.each([
   );
 });
 
-it.each(['0.14.0', '0.100.0', '1.0.0'])('a node of %s is operated', async (release) => {
+it.each(['0.15.0', '0.100.0', '1.0.0'])('a node of %s is operated', async (release) => {
   const { run } = await pretendedNode(() => ({ result: {}, release }));
   expect(await run('ping')).toMatchObject({ exitCode: 0, stdout: 'the node answers\n' });
 });
@@ -75,7 +75,7 @@ it('a leader cannot add its advice to the standard output of `run`', async () =>
 });
 
 it.each([null, 7, {}, [{}]])('the result %j ends a command with bad_answer, in one line', async (result) => {
-  const { run } = await pretendedNode(() => ({ result, release: '0.14.0' }));
+  const { run } = await pretendedNode(() => ({ result, release: '0.15.0' }));
   for (const line of ['status', 'members', 'history', 'apps fleet']) {
     const { exitCode, stderr } = await run(line);
     expect([line, exitCode]).toEqual([line, 3]);

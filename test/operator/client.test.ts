@@ -103,7 +103,7 @@ describe('a client', () => {
     const connected = await client();
     const refused = await connected.request('/server/ping').catch((error: unknown) => error);
     expect(refused).toMatchObject({ failure: 'lost', message: expect.stringContaining('the node stops') });
-    expect(await failure(connected.request('/server/ping'))).toBe('lost');
+    expect(await failure(connected.request('/server/ping'))).toBe('unreachable');
   });
 
   // i[verify client.lost]

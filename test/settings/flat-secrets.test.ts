@@ -1,11 +1,9 @@
 /** Passwords that nobody marked, and text that only stands in for one, against a real leader. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
-import { connect } from '../../src/cli/library/index.ts';
+import { expect, it } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, openedBy, payloadOf } from '../daemon/secret-nodes.ts';
-import { requestOf } from './support.ts';
 
 async function startLeader() {
   const [leader] = (await groveOf()) as [OperatedNode];
@@ -122,25 +120,6 @@ it('`null` is stopped only where it replaces a real secret, also an inherited on
     expect(await apply('REDIS_PASSWORD=null', '--on', 'staging')).toMatchObject({ exitCode: 0 });
   for (const on of ['staging', 'office'])
     expect((await apply('DB_PASSWORD=null', '--on', on)).stderr).toContain('--accept stand-in');
-});
-
-it('only a request with all habits of `set` of 0.14.0 gives a new secret to all groups unasked', async () => {
-  const { leader } = await startLeader();
-  await leader.run('group', 'add', 'tills');
-  const request = await requestOf(leader);
-  const secret = { name: 'pin', kind: 'password', value: 'hunter2' };
-  const withId = { ...secret, request_id: 'ab'.repeat(16) };
-  await expect(request('/grove/params/set', withId)).rejects.toThrow('new-reader');
-  await request('/grove/values', { name: 'pin' });
-  await expect(request('/grove/params/set', secret)).rejects.toThrow('new-reader');
-  const client = await connect({ dataDir: leader.dataDir });
-  onTestFinished(() => client.close());
-  await client.request('/grove/values', { name: 'pin' });
-  expect(await client.request('/grove/params/set', { ...withId, kind: 'password' })).toMatchObject({
-    reason: { details: { guards: [{ code: 'new-reader' }] } },
-  });
-  await request('/grove/values', { name: 'pin' });
-  expect(await request('/grove/params/set', withId)).toMatchObject({ for_all: true });
 });
 
 it('an exponent in a table is refused only where it replaces twelve digits', async () => {

@@ -4,7 +4,9 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import * as z from 'zod';
+import { dialOf } from '../../../src/cli/library/dial-target.ts';
 import { connect } from '../../../src/cli/library/index.ts';
+import { SharedLine } from '../../../src/cli/library/shared-line.ts';
 import { readTrial } from '../../../src/deploy/trials/methods/steps.ts';
 import { codesOf, groveOf, type OperatedNode, payloadOf, restarted } from '../secret-nodes.ts';
 
@@ -28,7 +30,7 @@ it('sends nothing to a stopped leader, and misses no event of its restart', asyn
     .toMatchObject({ reason: { code: 'unreachable' } });
   await (await restarted(leader)).request(...motd('two'));
   expect(await client.request(...motd('three'))).toMatchObject({ value: { seq: seq + 2 } });
-  const seqs: unknown[] = [];
+  const seqs: number[] = [];
   for await (const event of events)
     if (event.type === 'grove.payload-applied' && seqs.push(event.seq) === 3) break;
   expect(seqs).toEqual([seq, seq + 1, seq + 2]);
@@ -40,9 +42,13 @@ it("takes a key's content, names the command that authorises it, and the leader 
   const [leader, shop] = (await groveOf('shop')) as [OperatedNode, OperatedNode];
   const key = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
   const target = { host: leader.listening[0], fingerprint: leader.fingerprint, key };
-  const advice = await connect(target).then(String, ({ message }: Error) => message);
+  const refusal = await connect(target).catch((error) => error);
+  const advice: string = refusal.message;
+  expect(refusal).toMatchObject({ code: 'unauthorized', fingerprint: /[\da-f]{64}/.exec(advice)?.[0] });
   await leader.run(...(/`seedling-ctl (.*)`/.exec(advice)?.[1]?.split(' ') ?? []));
   expect(await (await clientOf(target)).request(...motd('hi'))).toMatchObject({ ok: true });
+  for (const wrong of [{ hosts: [] }, { hosts: [{ host: target.host }] }, { ...target, hosts: [target] }])
+    await expect(connect(wrong as typeof target)).rejects.toThrow(TypeError);
   for (const wrong of [{ dataDir: undefined }, { ...target, key: '' }, { ...target, key: './client.key' }])
     await expect(connect(wrong)).rejects.toThrow(TypeError);
 
@@ -50,6 +56,96 @@ it("takes a key's content, names the command that authorises it, and the leader 
   const naming = { reason: { message: expect.stringContaining('on office') } };
   expect(await ofMember.request(...motd('ho'))).toMatchObject(naming);
   expect(await ofMember.wait({ seq: 1 })).toMatchObject(naming);
+});
+
+it('passes over a host that is off and follows a hand-over, but asks only the first host about one node', async () => {
+  const nodes = await groveOf('shop', 'depot');
+  const [leader, shop, depot] = nodes as [OperatedNode, OperatedNode, OperatedNode];
+  const key = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
+  const hosts = [depot, shop, leader].map(({ listening, fingerprint }) => ({
+    host: listening[0] ?? '',
+    fingerprint,
+  }));
+  const { fingerprint } = await connect({ hosts, key }).catch((error) => error);
+  for (const node of nodes) await node.request('/keys/authorise', { fingerprint, label: 'job' });
+  await leader.request('/grove/token/create', { uses: 1 });
+  const client = await clientOf({ hosts, key });
+  expect(await client.request('/grove/token/list')).toMatchObject({ value: { length: 1 } });
+  expect(await client.request('/server/status')).toMatchObject({
+    value: { spki_fingerprint: depot.fingerprint },
+  });
+
+  await leader.run('hand-over', 'shop');
+  await expect.poll(() => payloadOf(leader).leader_fp).toBe(shop.fingerprint);
+  expect(await client.wait(await client.request(...motd('moved')))).toMatchObject({ ok: true });
+  await depot.close();
+  const later = await clientOf({ hosts, key });
+  expect(await later.request(...motd('again'))).toMatchObject({ value: { seq: expect.any(Number) } });
+  expect(await later.request('/apps/list')).toMatchObject({ reason: { code: 'unreachable' } });
+});
+
+it('lets a burst wait its turn, and says of a cancelled request whether it was sent', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const client = await clientOf({ dataDir: leader.dataDir });
+  const answers = await Promise.all(Array.from({ length: 500 }, () => client.request('/grove/status')));
+  expect(answers.filter(({ ok }) => !ok)).toEqual([]);
+
+  const [cancelled, { seq }] = [new AbortController(), payloadOf(leader)];
+  const { signal } = cancelled;
+  const slow = Array.from({ length: 48 }, () => client.request('/server/debug', { seconds: 3 }, { signal }));
+  const queued = client.request(...motd('never'), { signal });
+  await leader.request('/server/ping');
+  cancelled.abort();
+  expect(await slow[0]).toMatchObject({ reason: { code: 'lost' } });
+  for (const unsent of [queued, leader.request(...motd('never'), { signal })])
+    expect(await unsent).toMatchObject({ reason: { code: 'unreachable' } });
+  const author = { kind: 'job', id: '7', display: 'nightly', signal: new AbortController().signal };
+  expect(await client.request(...motd('hi'), author)).toMatchObject({ value: { seq: seq + 1 } });
+  expect(await client.request('/grove/history', { limit: 1 })).toMatchObject({
+    value: [{ actor: { display: 'nightly' } }],
+  });
+});
+
+// i[verify client.lost]
+it('sends nothing into a connection that may have died while the program was blocked', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const dial = vi.fn(dialOf({ dataDir: leader.dataDir }));
+  const line = new SharedLine(dial);
+  onTestFinished(() => line.close());
+  await line.request('/server/ping');
+  await line.request('/server/ping');
+  expect(dial).toHaveBeenCalledOnce();
+  const afterBlock = line.request('/server/ping');
+  vi.setSystemTime(Date.now() + 40_000);
+  onTestFinished(() => void vi.useRealTimers());
+  expect(await afterBlock).toMatchObject({ ok: true });
+  expect(dial).toHaveBeenCalledTimes(2);
+});
+
+it('frees the connection of each event stream that ends while it waits for an event', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const client = await clientOf({ dataDir: leader.dataDir });
+  for (let visit = 0; visit < 70; visit += 1) {
+    const left = new AbortController();
+    const events = (await client.events({ signal: left.signal }))[Symbol.asyncIterator]();
+    const next = events.next();
+    if (visit % 2 === 0) left.abort();
+    else await events.return?.();
+    expect(await next).toMatchObject({ done: true });
+  }
+  await expect(client.events({ signal: AbortSignal.abort() })).rejects.toThrow('aborted');
+});
+
+it('applies a secret by its kind alone', async () => {
+  const [leader] = (await groveOf()) as [OperatedNode];
+  const set = [{ name: 'pin', kind: 'password', value: 'hunter2' }] as const;
+  expect(await leader.request('/grove/params/apply', { set })).toMatchObject({ ok: true });
+  const pin = z.object({ pin: z.string() }).meta({ id: 'shop/config' });
+  expect((await leader.config(pin)).current).toEqual({ pin: 'hunter2' });
+  expect(JSON.stringify(payloadOf(leader))).not.toContain('hunter2');
+  // @ts-expect-error A value is a text, which this field cannot take.
+  const ofNumber = leader.config(z.object({ pin: z.number() }), undefined, { signal: AbortSignal.abort() });
+  await expect(ofNumber).rejects.toThrow('aborted');
 });
 
 it('waits for a trial through a restart of the leader, which does not deny that it leads', async () => {
