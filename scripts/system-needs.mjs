@@ -28,6 +28,7 @@ const needs = [
   { name: 'openssl', packages: 'openssl' },
   { name: 'time zones', packages: 'tzdata', probe: 'test -e /usr/share/zoneinfo/Europe/Dublin' },
   { name: 'shellcheck', packages: 'shellcheck' },
+  { name: 'restic', packages: 'restic' },
   { name: 'jq', packages: 'jq' },
   { name: 'apt-cache', packages: 'apt' },
   { name: 'cc', packages: 'gcc libc6-dev' },

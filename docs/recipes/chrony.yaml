@@ -1,10 +1,9 @@
 # The time server of every machine. A server that does not answer within two minutes is undone.
 # Debian allows one time daemon, so chrony replaces the package systemd-timesyncd.
 #
-# On the leader:
+# On your computer:
 #   seedling-ctl set ntp-server 192.0.2.1
-# On each machine:
-#   sudo seedling-ctl apps apply chrony.yaml
+#   seedling-ctl apps deploy chrony.yaml --on clinics
 app: chrony
 user: root
 tell_leader: true

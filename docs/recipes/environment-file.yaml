@@ -1,11 +1,10 @@
 # Variables of a systemd service. A change after which the service does not stay up for ten seconds is undone.
 #
 # Needs: a unit, here reporter.service, with the line EnvironmentFile=/etc/default/reporter
-# On the leader:
+# On your computer:
 #   seedling-ctl set report-address --kind email ops@example.org
 #   seedling-ctl set report-token --kind password --for-all --file ~/token.txt
-# On each machine:
-#   sudo seedling-ctl apps apply environment-file.yaml
+#   seedling-ctl apps deploy environment-file.yaml --on clinics
 app: reporter
 user: root
 tell_leader: true

@@ -2,11 +2,10 @@
 # node cannot open a new connection to its grove is undone within a minute.
 #
 # Needs: a node that is linked with another member, and a rule below for every other service
-# On the leader:
+# On your computer:
 #   seedling-ctl set admin-net 192.0.2.0/24
 #   seedling-ctl set grove-net 192.0.2.0/24
-# On each machine:
-#   sudo seedling-ctl apps apply nftables.yaml
+#   seedling-ctl apps deploy nftables.yaml --on clinics
 app: firewall
 user: root
 tell_leader: true

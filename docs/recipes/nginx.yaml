@@ -2,13 +2,12 @@
 # for another name. A change after which the site does not answer with that certificate is undone.
 # For apps of web-service and web-site, take the recipe https instead.
 #
-# On the leader:
+# On your computer:
 #   seedling-ctl set site-name clinic.example.org
 #   seedling-ctl set site-upstream 127.0.0.1:8080
 #   seedling-ctl set site-certificate --kind multiline --file site.crt
 #   seedling-ctl set site-key --kind password --on clinic-3 --file ~/site.key
-# On each machine:
-#   sudo seedling-ctl apps apply nginx.yaml
+#   seedling-ctl apps deploy nginx.yaml --on clinics
 app: nginx
 user: root
 tell_leader: true

@@ -3,8 +3,9 @@
 #
 # Needs: the program from the exporter's release for each of your architectures, beside this file under the names below.
 # For a new version, replace the programs and sign again.
-# On the leader:
+# On your computer:
 #   printf 'systemd\nprocesses\n' | seedling-ctl set exporter-collectors - --kind multiline
+#   seedling-ctl apps deploy node-exporter.yaml --on clinics
 app: node-exporter
 user: root
 tell_leader: true

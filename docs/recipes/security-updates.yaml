@@ -4,11 +4,10 @@
 # current round in its first window. No undo takes an update back.
 #
 # Needs: Debian's security archive among apt's sources. It turns Debian's daily upgrade off, and has apt keep edited configuration files.
-# On the leader:
+# On your computer:
 #   seedling-ctl set quiet-hours 'Mon-Fri 19:00-06:00'
 #   seedling-ctl set update-round "$(date +%F)"
-# On each machine:
-#   sudo seedling-ctl apps apply security-updates.yaml
+#   seedling-ctl apps deploy security-updates.yaml --on clinics
 app: security-updates
 user: root
 tell_leader: true

@@ -3,13 +3,12 @@
 #
 # Needs: an interface that systemd-networkd configures already, because the undo of the first address goes back to that
 # configuration, and a node that listens on [::] or 0.0.0.0 and is linked with another member
-# On the leader:
+# On your computer:
 #   seedling-ctl set lan-interface eth0
 #   seedling-ctl set lan-dns 192.0.2.1
 #   seedling-ctl set lan-gateway 192.0.2.1 --on clinic-3
 #   seedling-ctl set lan-address 192.0.2.33/24 --on clinic-3
-# On each machine:
-#   sudo seedling-ctl apps apply static-address.yaml
+#   seedling-ctl apps deploy static-address.yaml --on clinics
 app: static-address
 user: root
 tell_leader: true

@@ -2,10 +2,9 @@
 # refused, so a stolen leader gets a shell and not root. For root's keys use ssh-keys.yaml.
 # A user who leaves the list can log in no more, and that user's sessions and other processes end. The account and its files stay.
 #
-# On the leader:
+# On your computer:
 #   echo "users: [{name: ana, keys: ['$(cat ana.pub)']}]" | seedling-ctl apply -
-# On each machine:
-#   sudo seedling-ctl apps apply users.yaml
+#   seedling-ctl apps deploy users.yaml --on clinics
 app: users
 user: root
 tell_leader: true

@@ -3,13 +3,12 @@
 # A peer has a public-key and networks, and an endpoint unless it dials this machine. Such a machine needs vpn-port.
 #
 # Needs: peers that know each machine's public key, and a node that is linked with another member
-# On the leader:
+# On your computer:
 #   echo "vpn-peers: [{public-key: '$(cat server.pub)', endpoint: '192.0.2.1:51820', networks: [10.77.0.0/24]}]" | seedling-ctl apply -
 #   seedling-ctl set vpn-server-address 10.77.0.1
 #   seedling-ctl set vpn-address 10.77.0.3/32 --on clinic-3
 #   seedling-ctl set vpn-key --kind password --file ~/clinic-3.key --on clinic-3
-# On each machine:
-#   sudo seedling-ctl apps apply wireguard.yaml
+#   seedling-ctl apps deploy wireguard.yaml --on clinics
 app: wireguard
 user: root
 tell_leader: true

@@ -1,4 +1,4 @@
-/** Applies each recipe as it stands in docs/recipes, with the commands in its first lines, and asks the service itself. */
+/** Applies each recipe as it stands in docs/recipes, with the params in its first lines, and asks the service itself. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
@@ -47,7 +47,7 @@ export function readRecipe(name) {
 }
 
 /**
- * Copies a recipe into `/root`, and returns the commands of its first lines.
+ * Copies a recipe into `/root`, and returns the commands that set the params of its first lines, and one that makes it a local app.
  *
  * @param {Machine} machine
  * @param {string} name
@@ -55,12 +55,9 @@ export function readRecipe(name) {
 export function copyRecipe(machine, name) {
   const text = readRecipe(name);
   machine.write(`${name}`, text);
-  const under = (/** @type {string} */ heading) =>
-    new RegExp(`^# ${heading}:\\n((?:#   .*\\n)+)`, 'm').exec(text)?.[1]?.replaceAll(/^# +/gm, '') ??
-    assert.fail(heading);
-  // A recipe with a source can only be signed.
-  const onMember = /\bsource: /.test(text) ? '' : under('On each machine');
-  return { onLeader: under('On the leader'), onMember };
+  const commands = /^# On your computer:\n((?:# {3}.*\n)+)/m.exec(text)?.[1] ?? assert.fail(name);
+  const onLeader = commands.replace(/^.* apps deploy .*\n/m, '').replaceAll(/^# +/gm, '');
+  return { onLeader, onMember: `seedling-ctl apps apply ${name}` };
 }
 
 /**

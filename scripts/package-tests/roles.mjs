@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { say } from './machines.mjs';
 import { bootPair, copyRecipe, readRecipe } from './recipes.mjs';
+import { reachS3, serveS3 } from './s3.mjs';
 import { assign } from './units.mjs';
 
 /** @typedef {Awaited<ReturnType<typeof bootPair>>} Pair */
@@ -160,12 +161,10 @@ async function tryPostgres(pair) {
 async function tryBackup(pair) {
   const { leader, member, publish } = pair;
   member.write('/srv/notes', 'precious');
-  await member.run(`echo ${leader.address} backup.example.org >>/etc/hosts; mkdir -p .ssh
-    ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519; ssh-keyscan -t ed25519 backup.example.org >.ssh/known_hosts`);
-  leader.write('/srv/restic/.ssh/authorized_keys', member.read('.ssh/id_ed25519.pub'));
-  await leader.run('usermod --home /srv/restic --shell /bin/sh backup; chown -R backup /srv/restic');
+  await serveS3(leader, 'clinic-3');
+  reachS3(member, leader);
   await give(pair, 'backup.yaml', patiently);
-  assert.equal(await member.run('ls /var/lib/nightly-backup'), 'succeeded');
+  await member.run('test -e /var/lib/nightly-backup/succeeded');
   const recipe = readRecipe('backup.yaml');
   for (const [right, wrong] of Object.entries({ '--keep-daily': '--keep-dialy', ' /srv\n': ' /svr\n' })) {
     await assert.rejects(
@@ -188,12 +187,13 @@ async function tryBackup(pair) {
   assert.match(await member.run('systemctl show -P NextElapseUSecRealtime nightly-backup.timer'), / 03:/);
   say('a backup reaches its server, its timer follows the leader, and a wrong password is undone');
 
-  await leader.run('systemctl stop ssh');
+  await leader.run('mv /srv/s3/backups/clinic-3 /srv/away; systemctl restart s3');
   await member.run('! systemctl start nightly-backup');
   await leader.shows('seedling-ctl apps fleet backup', /unhealthy/, 300_000);
-  await leader.run('systemctl start ssh');
-  await member.run('systemctl start nightly-backup');
-  say('the leader sees a backup that has failed');
+  await leader.run('mv /srv/away /srv/s3/backups/clinic-3; systemctl restart s3');
+  await member.run("cd /var/lib/nightly-backup; test ! -e succeeded; touch -d '61 minutes ago' begun ended");
+  await member.shows('ls /var/lib/nightly-backup', /succeeded/, 300_000);
+  say('the leader sees a backup that has failed, which is tried again after an hour');
 }
 
 /**
