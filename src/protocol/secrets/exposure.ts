@@ -25,7 +25,11 @@ export interface Exposure {
 
 /** The secrets of all levels by their place, which also has the secret under trial. The key of the grove's secret is its name. */
 export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
-  return groupedBy<SealedValue, string>([...secretsOf(payload), ...levelSecrets(payload)], keyOf);
+  return groupedBy<SealedValue, string>([...secretsOf(payload), ...levelSecrets(payload)], secretKey);
+}
+
+export function nameInSecretKey(key: string): string {
+  return key.split(' ')[0] ?? key;
 }
 
 export function describeSecretKey(payload: Payload, key: string): string {
@@ -118,7 +122,7 @@ function judgeSecrets(
     hasSameLeaders && labelsBefore?.has(on) === true && labelsBefore.get(on) === labelsAfter?.get(on);
   return secrets.map((secret) => {
     const was =
-      earlier.get(keyOf(secret))?.find(({ seq }) => seq === secret.seq) ?? bySealed.get(secret.value);
+      earlier.get(secretKey(secret))?.find(({ seq }) => seq === secret.seq) ?? bySealed.get(secret.value);
     if (was === undefined)
       return { secret, readers: new Set(), isOpen: isSetBefore(secret, after) && !isOnlyOwners(secret) };
     const hasOpenReaders = secret.on === undefined ? secret.for === undefined : !isFingerprint(secret.on);
@@ -131,13 +135,13 @@ function judgeSecrets(
 }
 
 function exposureOf({ fp, label }: Member, judged: readonly JudgedSecret[]): Exposure {
-  const keysOf = (some: readonly JudgedSecret[]) => [...new Set(some.map(({ secret }) => keyOf(secret)))];
+  const keysOf = (some: readonly JudgedSecret[]) => [...new Set(some.map(({ secret }) => secretKey(secret)))];
   const couldRead = keysOf(judged.filter(({ readers }) => readers.has(fp)));
   const mayHaveRead = keysOf(judged.filter(({ isOpen }) => isOpen)).filter((key) => !couldRead.includes(key));
   return { fingerprint: fp, label, couldRead, mayHaveRead };
 }
 
-function keyOf(secret: SealedValue): string {
+export function secretKey(secret: SealedValue): string {
   return secret.on === undefined ? secret.name : placeKey(secret);
 }
 

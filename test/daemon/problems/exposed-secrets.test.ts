@@ -1,9 +1,10 @@
-/** The advice on the secrets of removed members, when the history does not tell any more. */
+/** The advice on the secrets of removed members: where it comes from, and when it ends. */
 import { afterEach, expect, it } from 'vitest';
 import { exposedSecrets } from '../../../src/daemon/problems/exposed-secrets.ts';
 import type { GroveStore } from '../../../src/ports/index.ts';
 import { payloadView } from '../../../src/protocol/index.ts';
-import { TestGrove, type TestNode } from '../../actors/test-grove.ts';
+import { adviceOf, TestGrove, type TestNode } from '../../actors/test-grove.ts';
+import { appOf, create, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 
 const grove = new TestGrove();
 afterEach(() => grove.close());
@@ -31,4 +32,45 @@ it('comes from the record of the removal, else from the history, else names ever
   expect(advised({ history: () => [], exposures: () => [] })).toEqual([
     expect.stringMatching(/was revoked and may have read db-token, smtp-password in versions/),
   ]);
+});
+
+// g[verify secret.exposed]
+it('stays until the apps run with a new value, and does not return when a later one fails', async () => {
+  const [leader, site, removed] = (await grove.formed(3, () => ({
+    prepare: (hooks) => {
+      hooks.manner = ({ environment }) => ({ exitCode: environment.PARAM_KEY?.startsWith('bad') ? 1 : 0 });
+    },
+  }))) as [TestNode, TestNode, TestNode];
+  const set = async (secretValue: string, thenMs = 30_000) => {
+    const change = { kind: 'secret', name: 'password', secretKind: 'password', for: null } as const;
+    expect(await leader.change(change, { secretValue })).toMatchObject({ ok: true });
+    grove.advance(thenMs);
+  };
+  const advised = () => adviceOf(leader).filter((message) => message.includes('could read'));
+  await leader.set('time', '02:30');
+  await set('exposed');
+  const command = { command: ['health'], timeout_ms: 1_000, working_directory: null };
+  await create(
+    site,
+    appOf('backup', {
+      params: [paramOf('key', { secret: true }), paramOf('time')],
+      follow: { key: 'password', time: 'time' },
+      confirm: { command, link: false, for_ms: 5_000, within_ms: 10_000 },
+    }),
+  );
+  grove.advance(30_000);
+  await leader.change({ kind: 'revoke', fp: removed.fingerprint });
+
+  const notInForce = [expect.stringContaining('the new value of password is not in force on node-2')];
+  await set('bad');
+  expect(advised()).toEqual(notInForce);
+  await leader.set('time', '03:30');
+  grove.advance(60_000);
+  expect(advised()).toEqual(notInForce);
+  await set('good', 2_000);
+  expect(advised()).toEqual(notInForce);
+  grove.advance(30_000);
+  expect(advised()).toEqual([]);
+  await set('bad again');
+  expect(advised()).toEqual([]);
 });
