@@ -1,12 +1,12 @@
 /** The public entry of the simulation. `npm run test:npm-package` runs the manual's example from an installed package, with its types. */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { simulationExample } from '../../scripts/simulation-example.mjs';
-import { type Simulation, shrink, simulate } from '../../src/simulation/index.ts';
+import { type Simulation, shrink, simulate, type Watched } from '../../src/simulation/index.ts';
 
 const cwd = new URL('../..', import.meta.url);
 
@@ -23,6 +23,75 @@ it("the manual's example of `shrink` prints what its comment says", () => {
   expect(String(execFileSync(process.execPath, ['--input-type=module'], { cwd, input }))).toBe(
     `${printed}\n`,
   );
+});
+
+it("the manual's example of `watch` passes, and fails when its values come one by one", () => {
+  const page = readFileSync(new URL('docs/simulation.md', cwd), 'utf8');
+  const input = /^### Your own rule.*?```js\n(.*?)```/ms.exec(page)?.[1] ?? '';
+  const play = (input: string) => spawnSync(process.execPath, ['--input-type=module'], { cwd, input });
+  expect(play(input).status).toBe(0);
+  expect(String(play(input.replace(", user: 'shop-2'", '')).stderr)).toContain("check: 'watch'");
+});
+
+it("`watch` sees each start and each change of a node's own values, and changes nothing", () => {
+  const simulation: Simulation = {
+    nodes: 3,
+    seed: 1,
+    plan: [
+      { at: 0, do: 'publish', values: { town: 'Gore', host: 'db-1' } },
+      { at: 1_000, do: 'publish', name: 'town', value: 'Nelson', on: 2 },
+      { at: 2_000, do: 'crash', node: 1 },
+      { at: 3_000, do: 'start', node: 1 },
+      { at: 4_000, do: 'publish', values: { town: 'Picton' }, on: 0 },
+      { at: 5_000, do: 'unset', name: 'town', on: 2 },
+    ],
+  };
+  const seen: Watched[] = [];
+  const result = simulate({ ...simulation, watch: (watched) => seen.push(watched) });
+  const seenBy = (number: number) =>
+    seen.flatMap(({ node, at, seq, params }) =>
+      node === number ? `${Math.floor(at / 1_000)} s ${seq} ${params.town}` : [],
+    );
+  expect(seenBy(1)).toEqual(['0 s 1 undefined', '0 s 2 Gore', '3 s 3 Gore']);
+  expect(seenBy(2)).toEqual(['0 s 1 undefined', '0 s 2 Gore', '1 s 3 Nelson', '5 s 5 Gore']);
+  expect(result.nodes.map(({ params }) => params.town)).toEqual(['Picton', 'Gore', 'Gore']);
+  expect(result).toMatchObject({ violations: [], refused: [] });
+  expect(result).toEqual(simulate(simulation));
+});
+
+it('a throw of `watch` is a violation that does not end the run, and that `shrink` shrinks', () => {
+  const simulation: Simulation = {
+    nodes: 4,
+    seed: 1,
+    behindNat: [1, 3],
+    plan: [
+      ...Array.from({ length: 8 }, (_, at) => ({ at, do: 'publish', value: `number ${at}` }) as const),
+      { at: 1_000, do: 'publish', name: 'town', value: 'Nelson', on: 2 },
+    ],
+  };
+  const always = simulate({ ...simulation, watch: () => expect.fail('never') });
+  expect(always.violations).toHaveLength(20);
+  expect(always.violations[0]).toMatchObject({ check: 'watch', node: 'n0', detail: 'never' });
+  expect(always.versions).toEqual(simulate(simulation).versions);
+  const watch = ({ params }: Watched) => expect(params.town).toBeUndefined();
+  const plan = simulation.plan.slice(-1);
+  expect(shrink({ ...simulation, watch })).toEqual({ nodes: 3, seed: 1, behindNat: [1], plan, watch });
+});
+
+it.each([
+  [[], 'new'],
+  [[2], 'new'],
+  [[1, 2], undefined],
+])('with %j behind NAT and the leader off, a node that returns has the value %s', (behindNat, value) => {
+  const plan: Simulation['plan'] = [
+    { at: 0, do: 'stop', node: 2 },
+    { at: 1_000, do: 'publish', name: 'motd', value: 'new' },
+    { at: 3_000, do: 'stop', node: 0 },
+    { at: 4_000, do: 'start', node: 2 },
+    { at: 60_000, do: 'mend' },
+  ];
+  const { afterPlan, violations } = simulate({ nodes: 3, seed: 7, behindNat, plan });
+  expect([afterPlan[2]?.params.motd, violations]).toEqual([value, []]);
 });
 
 it('`shrink` takes removed nodes out of a power cut, and leaves a simulation alone that does not fail', () => {
@@ -142,6 +211,12 @@ it('a field that is undefined counts as absent', () => {
 
 it.each([
   [{ plan: [{ at: 0, do: 'unset', name: 'db' }] }, /3 to 63 letters/],
+  [{ plan: [{ at: 0, do: 'partition', parts: [[0, 1], [1]] }] }, /only one part/],
+  [{ plan: [{ at: 0, do: 'publish', name: 'motd' }] }, /needs either/],
+  [{ plan: [{ at: 0, do: 'publish', value: 'a', values: { motd: 'b' } }] }, /needs either/],
+  [{ plan: [{ at: 0, do: 'publish', value: 'a', on: 3 }] }, /plan\[0\] names node 3/],
+  [{ behindNat: [3] }, /behindNat names node 3/],
+  [{ watch: async () => {} }, /not async/],
   [{ nodes: 0 }, /at nodes/],
   [{ seed: 0.5 }, /at seed/],
   [{ plan: [{ at: 0, do: 'explode' }] }, /at plan\[0\]\.do/],
