@@ -5,6 +5,7 @@
  *
  * It needs root, and on Debian for x64:
  *   apt-get install debootstrap systemd-container iproute2 nftables curl dpkg-dev gnupg lintian binutils-aarch64-linux-gnu libstdc++6-arm64-cross libatomic1-arm64-cross qemu-user-static
+ * The parts `roles` and `restore` also need rclone 1.65 or newer on the PATH, as a static program. Debian's is too old; conda-forge has one.
  * The first run fetches Debian, which is kept in node_modules/.cache/packages.
  */
 import assert from 'node:assert/strict';
@@ -36,8 +37,10 @@ import { tryOrder } from './package-tests/order.mjs';
 import { tryReadme } from './package-tests/readme.mjs';
 import { fetchModules, realModules, realPackages, tryReal } from './package-tests/real.mjs';
 import { makeImage, tryRecipes } from './package-tests/recipes.mjs';
+import { tryRestore } from './package-tests/restore.mjs';
 import { fetchRepository, rolesPackages, tryRoles } from './package-tests/roles.mjs';
 import { tryRun } from './package-tests/run.mjs';
+import { findRclone } from './package-tests/s3.mjs';
 import { tryServiceLog } from './package-tests/service-log.mjs';
 import { trySignedApps } from './package-tests/signed-apps.mjs';
 import { trySites } from './package-tests/sites.mjs';
@@ -88,6 +91,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   notifier         the service's messages at a receiver on loopback
   one-site         restart and diagnose through a hub, between two NATs
   run              commands behind NAT: a group, a dump of PostgreSQL and its restore, and a restart of Grove
+  restore          a site behind NAT backs up PostgreSQL, dies and is replaced, as in docs/operating/members.md
   sites            the inventory, a hand edit, a hold, a pinned site and a low disk, from the leader
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
@@ -124,6 +128,7 @@ const allParts = [
   'notifier',
   'one-site',
   'run',
+  'restore',
   'sites',
   'firewall',
   'container',
@@ -167,6 +172,7 @@ else await test(options.isolated);
 async function prepare() {
   if (process.getuid?.() !== 0) fail('run it as root: it boots machines in directories of its own');
   const hasArm = parts.includes('arm');
+  const hasS3 = parts.includes('roles') || parts.includes('restore');
   const programs = [
     'debootstrap',
     'systemd-nspawn',
@@ -186,6 +192,7 @@ async function prepare() {
       (name) => spawnSync('sh', ['-c', `command -v ${name}`]).status !== 0,
     ),
     ...(hasArm ? [`${armLibraries}/lib/libatomic.so.1`] : []).filter((file) => !existsSync(file)),
+    ...(hasS3 && findRclone() === undefined ? ['rclone 1.65 or newer'] : []),
   ];
   if (missing.length > 0) fail(`this needs ${missing.join(', ')}`);
   if (!existsSync(cleanDebian)) {
@@ -199,7 +206,7 @@ async function prepare() {
     renameSync(unfinished, cleanDebian);
   }
   if (
-    ['roles', 'order', 'windows', 'run'].some((part) => parts.includes(part)) &&
+    ['roles', 'order', 'windows', 'run', 'restore'].some((part) => parts.includes(part)) &&
     !existsSync(rolesRepository)
   )
     fetchRepository(rolesRepository, cleanDebian, rolesPackages);
@@ -303,6 +310,7 @@ async function test(out) {
     notifier: () => tryNotifier(site, image),
     'one-site': () => tryOneSite(site, image),
     run: () => tryRun(site, image, rolesRepository),
+    restore: () => tryRestore(site, image, rolesRepository),
     sites: () => trySites(site, image),
     firewall: () => tryFirewall(site, image),
     container: () => tryContainer(site.makeRoot('container', image)),
