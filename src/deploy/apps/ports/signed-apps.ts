@@ -43,7 +43,9 @@ export interface DefinitionVerifier {
   hasSigners(): boolean;
   /** The keys that root lists. Null without any, and when only root can read them. Reads no file. */
   signers(): ReportedSigners | null;
-  /** Calls `changed` when the list of signers may have changed. Returns a function that ends the watch. */
+  /** Whether root lists a signer and allows `run`. Absent: no. */
+  allowsRun?(): boolean;
+  /** Calls `changed` when the list of signers, or the switch of `run`, may have changed. Returns a function that ends the watch. */
   watchSigners(changed: () => void): () => void;
 }
 

@@ -12,6 +12,7 @@ import {
 } from '../../apps/index.ts';
 import type { DefinitionVerifier, Offer, OfferAnswer } from '../../ports.ts';
 import { type Answer, type Perform, problemOf } from '../calls.ts';
+import { looksAllowed, runSwitchFiles } from '../run-switch.ts';
 
 // g[impl signed.signers-change]
 export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: string): DefinitionVerifier {
@@ -24,6 +25,7 @@ export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: strin
     },
     hasSigners: () => listed !== null,
     signers: () => (listed === 'unreadable' ? null : listed),
+    allowsRun: () => listed !== null && looksAllowed(signersPath),
     offer: (offer, done) =>
       ask(offer, (answer) => {
         // Read the list of signers again: the system may have run out of file watches.
@@ -34,7 +36,7 @@ export function createDefinitionVerifier(ask: Perform<Offer>, signersPath: strin
     watchSigners(changed) {
       const directory = dirname(signersPath);
       const watch = () =>
-        watchFiles([signersPath, directory], (path) => {
+        watchFiles([signersPath, ...runSwitchFiles(signersPath), directory], (path) => {
           // `apps trust` makes the directory when it is missing.
           if (path === directory) {
             unwatch();

@@ -27,6 +27,8 @@ export interface MemberProgress extends Pick<MemberStatus, 'state' | 'since' | '
 export interface ListedMember extends NamedMember, Partial<MemberProgress>, Pick<MemberStatus, 'machine'> {
   /** Absent for a member without groups. */
   readonly groups?: readonly string[];
+  /** The member reports that it allows `run`. One with 0.15.0 does not say. */
+  readonly allows_run?: true;
 }
 
 export interface ListedPeer extends PeerStatus, Partial<MemberProgress> {}
@@ -78,9 +80,10 @@ async function withProgress<Row extends { readonly fingerprint: string }>(
   return rows.map((row) => {
     const status = known.get(row.fingerprint);
     if (status === undefined) return row;
-    const { state, since, text, seq: last_seq, lost, program, machine } = status;
+    const { state, since, text, seq: last_seq, lost, program, machine, features } = status;
+    const run = showsMachine && features?.includes('allow-run') && { allows_run: true };
     const progress: Record<keyof MemberProgress, unknown> = { last_seq, state, since, text, lost, program };
     // A spread of both takes several times as long, which blocks a leader of 2,000 members.
-    return Object.assign({}, row, progress, machine && showsMachine && { machine });
+    return Object.assign({}, row, progress, machine && showsMachine && { machine }, run);
   });
 }
