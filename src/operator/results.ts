@@ -48,6 +48,8 @@ export type AskedBy = {
 };
 
 export interface AuditLine extends AskedBy {
+  /** Grows with each line. A node with 0.15.0 gives none. */
+  readonly id?: number;
   readonly at: string;
   readonly method: string;
   readonly summary: string;

@@ -5,6 +5,7 @@ import { formatTimestamp } from '../protocol/index.ts';
 import type { RequestActor } from '../protocol/types.ts';
 import type { NodeView } from './node-view.ts';
 import type { AskedBy } from './results.ts';
+import { type OperatorRole, refuseBelow } from './roles.ts';
 
 // i[impl request.user]
 /** `actor` keeps the fields that programs know; the system's user stands beside it. */
@@ -18,4 +19,15 @@ export function whoAsked(asked: RequestActor | null) {
 
 export function recordAudit({ store, clock }: NodeView, entry: Omit<AuditEntry, 'at'>): void {
   store.appendAudit({ at: formatTimestamp(clock.now()), ...entry });
+}
+
+// g[impl run.recorded]
+/**
+ * The first line of a stored `run` holds the command's words. Any of them may be a secret, so only admins get that line. An entry that
+ * 0.15.0 has written has no second line.
+ */
+export function auditSummaryFor(role: OperatorRole, { method, summary }: AuditEntry): string {
+  if (method !== 'run') return summary;
+  const [words, ...outline] = summary.split('\n');
+  return [refuseBelow('admin', role, method) === null ? words : 'a command', ...outline].join(' ');
 }

@@ -18,7 +18,7 @@ export interface AuditTable extends Pick<GroveStore, 'audit'>, Writes<'appendAud
 // g[impl store.audit]
 export function auditTable(connection: SqlConnection, damage: DamageReport): AuditTable {
   const select = connection.prepare<AuditColumns>(
-    'SELECT sequence, at, actor_json, method, summary FROM node_audit ORDER BY sequence DESC LIMIT ?',
+    'SELECT sequence, at, actor_json, method, summary FROM node_audit WHERE sequence < ? ORDER BY sequence DESC LIMIT ?',
   );
   const insert = connection.prepare(
     'INSERT INTO node_audit (at, actor_json, method, summary) VALUES (?, ?, ?, ?)',
@@ -36,12 +36,13 @@ export function auditTable(connection: SqlConnection, damage: DamageReport): Aud
   }
 
   return {
-    audit: (limit) =>
+    audit: (limit, before = Number.MAX_SAFE_INTEGER) =>
       damage.readable(
         'node_audit',
-        select.all(boundedLimit(limit, auditEntriesMax)),
+        select.all(before, boundedLimit(limit, auditEntriesMax)),
         ({ sequence }) => String(sequence),
         (row) => ({
+          id: row.sequence,
           at: row.at,
           actor: parseJson<RequestActor>(row.actor_json, connection.path),
           method: row.method,

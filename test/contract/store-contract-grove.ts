@@ -306,9 +306,9 @@ export function projections(store: () => DeployStore): void {
   // g[verify store.audit]
   it('writes the audit line of a change with the change', () => {
     store().commitPayload(payloadCommit(1, {}, { audit }));
-    expect(store().audit(10)).toEqual([audit]);
+    expect(store().audit(10)).toMatchObject([audit]);
     expect(() => store().commitPayload(payloadCommit(1, {}, { audit }))).toThrow();
-    expect(store().audit(10)).toEqual([audit]);
+    expect(store().audit(10)).toMatchObject([audit]);
   });
 }
 

@@ -295,6 +295,6 @@ export function eventsAndAudit(store: () => GroveStore): void {
         .audit(2)
         .map(({ summary }) => summary),
     ).toEqual(['three', 'two']);
-    expect(store().audit(10)[2]).toEqual({ ...audit, summary: 'one' });
+    expect(store().audit(10, store().audit(2)[1]?.id)).toEqual([{ ...audit, id: 1, summary: 'one' }]);
   });
 }

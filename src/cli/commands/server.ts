@@ -1,7 +1,7 @@
 /** `ping`, `status`, `reload`, `audit`, `fingerprint`. */
 
 import { askRollout } from '../../deploy/rollouts/methods/wait/await-change.ts';
-import { readNodeFingerprint } from '../../operator/index.ts';
+import { auditLinesDefault, auditLinesMax, readNodeFingerprint } from '../../operator/index.ts';
 import { spanText, untoldProblems } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
@@ -29,7 +29,8 @@ export function addServerCommands(program: CtlCommand, run: Run): void {
     .command('audit')
     .description('who asked this node for which change, newest first')
     .option('--limit <n>', 'at most this many entries (default: 50)', wholeNumber)
-    .examples('--limit 200')
+    .option('--before <id>', 'only entries that are older than this one', wholeNumber)
+    .examples('--limit 200', '--limit 10000')
     .action(run(audit));
   program
     .command('fingerprint')
@@ -79,9 +80,16 @@ async function reload({ request, output }: CommandContext): Promise<void> {
 
 async function audit(
   { request, output }: CommandContext,
-  { limit }: { readonly limit?: number },
+  { limit = auditLinesDefault, before }: { readonly limit?: number; readonly before?: number },
 ): Promise<void> {
-  const answer = await request('/server/audit', { limit });
+  const page = (most: number, before?: number) =>
+    request('/server/audit', { limit: Math.min(most, auditLinesMax), before });
+  let answer = await page(limit, before);
+  while (limit > auditLinesMax && answer.length < limit) {
+    const older = await page(limit - answer.length, answer.at(-1)?.id ?? 0);
+    if (older.length === 0) break;
+    answer = [...answer, ...older];
+  }
   if (shownAsJson(output, answer)) return;
   const rows = answer.map(({ at, actor, user, method, summary }) => [
     at,
@@ -90,6 +98,9 @@ async function audit(
     summary,
   ]);
   showTable(output, ['AT', 'BY', 'WHAT', 'SUMMARY'], rows);
+  const oldest = answer.at(-1)?.id ?? 1;
+  if (answer.length === limit && oldest > 1)
+    output.note(`for older entries, add --before ${safe(String(oldest))}`);
 }
 
 /** Needs no running node with --data-dir: the fingerprint outlives the process. */
