@@ -6,7 +6,7 @@
  * no member can make a hub send anything that the leader did not ask for. The plain output is in no event, because the inspector shows events.
  */
 
-import { sendFrom, wireOfLink } from '../../machines/index.ts';
+import { sendFrom } from '../../machines/index.ts';
 import type { DiagnosisAsked, DiagnosisHeard } from '../../machines/peer/peer-events.ts';
 import {
   type DiagnosisMessage,
@@ -25,9 +25,9 @@ import {
 } from '../../src/protocol/index.ts';
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
-import { noticesOf } from '../notice-board.ts';
 import type { GroveSystem, NodeParts } from '../system-types.ts';
 import type { Timer } from '../timers.ts';
+import { openRouteRelay } from './route-relay.ts';
 
 /** Runs what the leader asks of this node. */
 interface DiagnosisSource {
@@ -54,97 +54,81 @@ export function diagnosesActor(
   runnerOf: (inbox: Inbox) => DiagnosisSource = () => noApps,
 ) {
   const { signer, random, clock } = ports;
-  return callbackActor<DiagnosisHeard | DiagnosisAsked, Record<never, never>>(
-    ({ receive, self, system, inbox }) => {
-      const runner = runnerOf(inbox);
-      const exchanges = new Map<string, Exchange>();
+  return callbackActor<DiagnosisHeard | DiagnosisAsked, Record<never, never>>(({ receive, self, inbox }) => {
+    const relay = openRouteRelay({ links, ports }, self, pathOfStep);
+    const runner = runnerOf(inbox);
+    const exchanges = new Map<string, Exchange>();
 
-      function settle(id: string, outcome: DiagnosisOutcome): void {
-        diagnoses.get(id)?.(outcome);
-        diagnoses.delete(id);
-      }
+    function settle(id: string, outcome: DiagnosisOutcome): void {
+      diagnoses.get(id)?.(outcome);
+      diagnoses.delete(id);
+    }
 
-      function ask(subject: DiagnosisSubject): void {
-        if (subject.route.length === 1) runner.run(subject, (result) => settle(subject.id, result));
-        else if (exchanges.size >= exchangesMax) settle(subject.id, { ok: false, reason: 'busy' });
-        else send(signDiagnosis(subject, 'open', '', signer));
-      }
+    function ask(subject: DiagnosisSubject): void {
+      if (subject.route.length === 1) runner.run(subject, (result) => settle(subject.id, result));
+      else if (exchanges.size >= exchangesMax) settle(subject.id, { ok: false, reason: 'busy' });
+      else send(signDiagnosis(subject, 'open', '', signer));
+    }
 
-      function isExpected({ linkId, message }: DiagnosisHeard): boolean {
-        const { membership, revoked } = noticesOf(system).supervisor;
-        if (membership === null || revoked || message.route[0] !== membership.leaderFingerprint) return false;
-        const sender = neighbourOf(message, -1);
-        if (sender === undefined || sender !== links.get(linkId)?.fingerprint) return false;
-        const last = exchanges.get(exchangeKey(message))?.last;
-        const isNext =
-          last === undefined
-            ? message.step === 'open' && exchanges.size < exchangesMax
-            : message.step === diagnosisSteps[diagnosisSteps.indexOf(last.step) + 1];
-        return (
-          isNext &&
-          (message.step !== 'run' || message.body === last?.body) &&
-          isSignedByAuthor(message, signer)
+    function isExpected({ linkId, message }: DiagnosisHeard): boolean {
+      if (!relay.isOnRoute(linkId, message)) return false;
+      const last = exchanges.get(exchangeKey(message))?.last;
+      const isNext =
+        last === undefined
+          ? message.step === 'open' && exchanges.size < exchangesMax
+          : message.step === diagnosisSteps[diagnosisSteps.indexOf(last.step) + 1];
+      return (
+        isNext && (message.step !== 'run' || message.body === last?.body) && isSignedByAuthor(message, signer)
+      );
+    }
+
+    /** Handles a message whose destination is this node. */
+    function take(message: DiagnosisMessage): void {
+      const reply = (step: DiagnosisMessage['step'], body: string) =>
+        send(signDiagnosis(message, step, body, signer));
+      note(message);
+      // The exchange is still completed, so that the nodes on the route can free its state.
+      if (message.step === 'challenge' && message.app === signOfLife)
+        settle(message.id, { ok: false, reason: 'no-app' });
+      if (message.step === 'open') reply('challenge', random.uuid());
+      else if (message.step === 'challenge') reply('run', message.body);
+      else if (message.step === 'run')
+        runner.run(message, (result) =>
+          reply('answer', sealDiagnosis(result, message, signer.sealing ?? random.bytes(32))),
         );
-      }
+      else settle(message.id, openDiagnosis(message, signer) ?? { ok: false, reason: 'lost' });
+    }
 
-      /** Handles a message whose destination is this node. */
-      function take(message: DiagnosisMessage): void {
-        const reply = (step: DiagnosisMessage['step'], body: string) =>
-          send(signDiagnosis(message, step, body, signer));
-        note(message);
-        // The exchange is still completed, so that the nodes on the route can free its state.
-        if (message.step === 'challenge' && message.app === signOfLife)
-          settle(message.id, { ok: false, reason: 'no-app' });
-        if (message.step === 'open') reply('challenge', random.uuid());
-        else if (message.step === 'challenge') reply('run', message.body);
-        else if (message.step === 'run')
-          runner.run(message, (result) =>
-            reply('answer', sealDiagnosis(result, message, signer.sealing ?? random.bytes(32))),
-          );
-        else settle(message.id, openDiagnosis(message, signer) ?? { ok: false, reason: 'lost' });
-      }
+    /** Without a link the message is lost, and the leader's timer ends the exchange. */
+    function send(message: DiagnosisMessage): void {
+      note(message);
+      relay.send(message);
+    }
 
-      /** Without a link the message is lost, and the leader's timer ends the exchange. */
-      function send(message: DiagnosisMessage): void {
-        note(message);
-        const next = neighbourOf(message, 1);
-        const link = Object.values(noticesOf(system).links.links).find(
-          ({ fingerprint, greetedAt, retiring }) => fingerprint === next && greetedAt !== null && !retiring,
-        );
-        if (link !== undefined) sendFrom(self, wireOfLink(system, link.linkId), message);
-      }
-
-      function note(last: DiagnosisMessage): void {
-        const key = exchangeKey(last);
-        exchanges.get(key)?.timer.clear();
+    function note(last: DiagnosisMessage): void {
+      const key = exchangeKey(last);
+      exchanges.get(key)?.timer.clear();
+      exchanges.delete(key);
+      if (last.step === 'answer') return;
+      const timer = inbox.timer(clock, 'exchange.due');
+      exchanges.set(key, { last, timer });
+      timer.set(last.step === 'open' ? roundTripMs : answerMs, () => {
         exchanges.delete(key);
-        if (last.step === 'answer') return;
-        const timer = inbox.timer(clock, 'exchange.due');
-        exchanges.set(key, { last, timer });
-        timer.set(last.step === 'open' ? roundTripMs : answerMs, () => {
-          exchanges.delete(key);
-          settle(last.id, { ok: false, reason: last.step === 'open' ? 'silent' : 'lost' });
-        });
-      }
-
-      /** The previous or next hop on the message's route. */
-      function neighbourOf(message: DiagnosisMessage, offset: -1 | 1): string | undefined {
-        const path = pathOfStep(message);
-        return path[path.indexOf(signer.fingerprint) + offset];
-      }
-
-      receive((event) => {
-        if (event.type === 'diagnosis.asked') return ask(event);
-        if (!isExpected(event)) return;
-        if (neighbourOf(event.message, 1) === undefined) take(event.message);
-        else send(event.message);
+        settle(last.id, { ok: false, reason: last.step === 'open' ? 'silent' : 'lost' });
       });
-      return () => {
-        runner.cancel();
-        for (const id of diagnoses.keys()) settle(id, { ok: false, reason: 'busy' });
-      };
-    },
-  );
+    }
+
+    receive((event) => {
+      if (event.type === 'diagnosis.asked') return ask(event);
+      if (!isExpected(event)) return;
+      if (relay.endsHere(event.message)) take(event.message);
+      else send(event.message);
+    });
+    return () => {
+      runner.cancel();
+      for (const id of diagnoses.keys()) settle(id, { ok: false, reason: 'busy' });
+    };
+  });
 }
 
 /** The leader's calls that begin an exchange. */
