@@ -72,10 +72,13 @@ export async function tryRun(site, image, repository) {
   const replacement = await enrol('spare', 187, first);
   await installDatabase(replacement);
   await office.run('seedling-ctl rename spare clinic-1');
+  const refused = await tried(restore);
+  assert.equal(refused.status, 255);
+  await typed(/`(seedling-ctl .*)`/.exec(refused.output)?.[1] ?? 'false');
   await typed(restore);
   assert.match(before, /^200000\|/);
   assert.equal(await replacement.run(query), before);
-  say("a site's dump is restored on its replacement, with equal rows");
+  say("a site's dump is restored on its replacement, once its key is accepted, with equal rows");
 
   const onOther = `seedling-ctl run --on ${await other.run('seedling-ctl fingerprint')}`;
   const asUser = `echo in | ${onOther} --user www-data -- sh -c 'cat /dev/stdin /proc/self/cgroup; id -un >/dev/stderr; echo "$0"' '$HOME %n' 2>&1 | sort`;
@@ -95,4 +98,8 @@ export async function tryRun(site, image, repository) {
     for try in $(seq 300); do [ -s up ] || sleep 0.2; done; kill -INT $!; wait $! || [ $? = 130 ]`);
   await other.shows("systemctl list-units --all 'grove-run-*'", /^0 loaded units/m);
   say('Ctrl-C ends the whole unit, also a process that has left the group and ignores TERM');
+
+  assert.equal((await tried(`${onOther} -n --timeout 2s -- sh -c '${stubborn}'`)).status, 124);
+  await other.shows("systemctl list-units --all 'grove-run-*'", /^0 loaded units/m);
+  say('--timeout ends the whole unit too');
 }

@@ -2,7 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { shellWord } from '../../src/protocol/index.ts';
@@ -22,7 +22,11 @@ async function star({ isHubOld = false } = {}) {
   const [office, hub, site] = await Promise.all([
     place.start('office', { env: { SEEDLING_HELPER: helpers.start() } }),
     place.start('hub', { listen: ['127.0.0.1:0', '[::1]:0'], ...program }),
-    place.start('site', { listen: ['[::1]:0'], env: { SEEDLING_HELPER: helpers.start() } }),
+    place.start('site', {
+      listen: ['[::1]:0'],
+      argv: ['--log-level', 'debug'],
+      env: { SEEDLING_HELPER: helpers.start(), SEEDLING_APP_SIGNERS: helpers.signers },
+    }),
   ]);
   await office.ask('init', '--label', 'office');
   await office.ask('invite', hub.fingerprint, 'hub');
@@ -31,12 +35,13 @@ async function star({ isHubOld = false } = {}) {
   await site.ask('join', hub.listening[1] ?? '', hub.fingerprint, office.fingerprint);
   await office.ask('set', 'greeting', 'first', '--wait', '--all');
 
+  const environment = { ...process.env, XDG_STATE_HOME: place.directory('state') };
   const words = (on: string, script: string, ...options: string[]) => [
     ...[process.execPath, ctlProgram, '--data-dir', office.dataDir, 'run', '--on', on, ...options],
     ...['--user', ownUser, '--key', at('key'), '--', 'sh', '-c', `cd ${at('')}; ${script}`],
   ];
   function start([command = '', ...rest]: readonly string[], input: Buffer | string = '') {
-    const child = spawn(command, rest, { env: { ...process.env, TERM: 'xterm' } });
+    const child = spawn(command, rest, { env: { ...environment, TERM: 'xterm' } });
     onTestFinished(() => void child.kill('SIGKILL'));
     child.stdin.on('error', () => {}).end(input);
     const [out, error] = [[], []] as [Buffer[], Buffer[]];
@@ -50,7 +55,7 @@ async function star({ isHubOld = false } = {}) {
   }
   const appears = (name: string) =>
     expect.poll(() => existsSync(at(name)), { timeout: deadlineMs }).toBe(true);
-  return { place, office, hub, site, at, words, start, appears };
+  return { place, office, hub, site, helpers, environment, at, words, start, appears };
 }
 
 // g[verify run.recorded]
@@ -64,7 +69,9 @@ it('gives output and exit codes to a pipe, a terminal, a group and a program, an
     stderr: 'bad\n',
   });
   expect(JSON.stringify(await office.ask('audit'))).toMatch(/exit 7.* on site/);
-  expect((await site.ctl('--json', 'events')).stdout).toContain('exit 7');
+  const events = (await site.ctl('--json', 'events')).stdout;
+  expect(events).toContain('grove.run-ordered');
+  expect(JSON.stringify([events, site.stderr, office.stderr])).not.toContain('exit 7');
 
   const shown = words('site', 'head -c 99999 /dev/zero; printf "a\\033[2Jb" >&2').map(shellWord).join(' ');
   const terminal = await start(['script', '-qec', `${shown} > /dev/null`, '/dev/null']);
@@ -96,8 +103,97 @@ it('gives output and exit codes to a pipe, a terminal, a group and a program, an
   await appears('stopped');
 });
 
+it('a key that may publish fetches whole files from a list of members, and a reader sees no word', async () => {
+  const { office, site, at, words, start } = await star();
+  const own = (await start([process.execPath, ctlProgram, 'fingerprint', '--own'])).stdout.trim();
+  await office.ask('keys', 'authorise', own, 'ana', '--role', 'publish');
+  const remote = [
+    process.execPath,
+    ctlProgram,
+    '--host',
+    office.listening[0],
+    '--fingerprint',
+    office.fingerprint,
+  ];
+  const asAna = (...given: Parameters<typeof words>) => start([...remote, ...words(...given).slice(4)]);
+  const dump = randomBytes(200_000);
+  writeFileSync(at('dump'), dump);
+  const into = (name: string) => ['--output-dir', at(name)];
+
+  const partial = await asAna('site,hub,office', 'cat dump', ...into('dumps'));
+  expect([partial.code, partial.stderr.split('\n').at(-2)]).toEqual([4, 'to run it again there: --on hub']);
+  const again = await asAna('site,office', 'touch ran', ...into('dumps'));
+  expect(again).toMatchObject({
+    code: 4,
+    stderr: expect.stringMatching(/never replaced.*--on office,site\n$/s),
+  });
+  expect(await asAna('site,typo', 'touch ran')).toMatchObject({
+    code: 4,
+    stderr: expect.stringContaining('typo'),
+  });
+  expect([existsSync(at('ran')), readdirSync(at('dumps')).sort()]).toEqual([false, ['office', 'site']]);
+  expect([readFileSync(at('dumps/site')).equals(dump), statSync(at('dumps/site')).mode & 0o777]).toEqual([
+    true,
+    0o600,
+  ]);
+
+  const [late, left, spoiled, latin] = await Promise.all([
+    asAna('site', 'trap "exit 0" TERM; echo half; sleep 60', '--timeout', '1', ...into('none')),
+    asAna('site', 'sleep 9 & echo half', ...into('none')),
+    asAna('site,office', 'cat dump'),
+    asAna('site,office', 'printf "caf\\351 au lait"'),
+  ]);
+  expect([late.code, left.code, readdirSync(at('none'))]).toEqual([124, 255, []]);
+  expect(spoiled).toMatchObject({ code: 4, stderr: expect.stringContaining('use --output-dir') });
+  expect(latin).toMatchObject({ code: 0, stderr: expect.stringContaining('not UTF-8') });
+
+  const withWord = (bytes: string) =>
+    start(['sh', '-c', `"$@" "$(printf '${bytes}')"`, 'sh', ...words('site', 'printf %s "$0"')]);
+  expect(await withWord('\\351')).toMatchObject({ code: 255, stderr: expect.stringContaining('not UTF-8') });
+  expect(await withWord('\\357\\277\\275')).toMatchObject({ code: 0, stdout: '\uFFFD' });
+
+  await office.ask('keys', 'authorise', own, '--role', 'read');
+  const audit = await start([...remote, '--json', 'audit']);
+  expect(String(audit.bytes)).toMatch(/^(?!.*cat dump).*a command as \S+, order \w+ by \S+, on office, site/);
+  expect((await office.ctl('members')).stdout).toMatch(/^site .* allowed$/m);
+  writeFileSync(at('deny-run'), '');
+  const shown = async () => (await office.ctl('members')).stdout;
+  await expect.poll(shown, { timeout: deadlineMs, interval: 500 }).not.toContain('allowed');
+  expect(site.stderr.join()).not.toContain('cat dump');
+}, 240_000);
+
+it('refuses a replaced member, and prints the command that accepts its key', async () => {
+  const { place, office, helpers, at, words, start } = await star();
+  expect((await start(words('site', 'true'))).code).toBe(0);
+  const spare = await place.start('spare', { env: { SEEDLING_HELPER: helpers.start() } });
+  await office.ask('invite', spare.fingerprint, 'site', '--replace');
+  await spare.ask('join', office.listening[0], office.fingerprint, office.fingerprint);
+  await office.ask('set', 'greeting', 'second', '--wait');
+  const { code, stderr } = await start(words('site', 'touch ran'));
+  expect([code, existsSync(at('ran'))]).toEqual([255, false]);
+  const accepting = /`seedling-ctl (.*)`/.exec(stderr)?.[1];
+  const accepted = await start(['sh', '-c', `"$@" ${accepting}`, 'sh', process.execPath, ctlProgram]);
+  expect(accepted).toMatchObject({ code: 0, stderr: expect.stringContaining('new key is accepted') });
+  expect((await start(words('site', 'true'))).code).toBe(0);
+});
+
+// g[verify run.detour]
+it('reaches a member over its other link while the hub of its reports is silent', async () => {
+  const { place, office, hub, site, words, start } = await star();
+  const second = await place.start('second', { listen: ['127.0.0.1:0', '[::1]:0'] });
+  await office.ask('invite', second.fingerprint, 'second');
+  await second.ask('join', office.listening[0], office.fingerprint, office.fingerprint);
+  await office.ask('set', 'greeting', 'second', '--wait', '--all');
+  await site.ask('peers', 'add', second.fingerprint, second.listening[1] ?? '');
+  const linked = expect.objectContaining({ label: 'second', connected: true });
+  await expect.poll(() => site.ask('peers'), { timeout: deadlineMs }).toContainEqual(linked);
+  const { heard_through } = (await office.ask('members', 'site')) as { heard_through: string };
+  (heard_through === 'hub' ? hub : second).process.kill('SIGSTOP');
+  expect(await start(words('site', 'echo here'))).toMatchObject({ code: 0, stdout: 'here\n' });
+});
+
 it('asks the terminal for a passphrase while the input is a file, and takes no directory for an empty input', async () => {
-  const { at, words, start } = await star();
+  const { at, environment, words, start } = await star();
   const unread = await start(['sh', '-c', '"$@" < /', 'sh', ...words('site', 'touch ran')]);
   expect.soft([unread.code, existsSync(at('ran'))]).toEqual([255, false]);
 
@@ -105,7 +201,7 @@ it('asks the terminal for a passphrase while the input is a file, and takes no d
   writeFileSync(at('dump'), 'all rows');
   const line = `${words('site', 'cat').map(shellWord).join(' ')} < ${at('dump')}`;
   // On a desktop, `ssh-keygen` prefers a dialogue that few have installed.
-  const env = { ...process.env, DISPLAY: 'none', SSH_ASKPASS: '/bin/false' };
+  const env = { ...environment, DISPLAY: 'none', SSH_ASKPASS: '/bin/false' };
   const terminal = spawn('script', ['-qec', line, '/dev/null'], { env });
   onTestFinished(() => void terminal.kill('SIGKILL'));
   let shown = '';

@@ -21,6 +21,7 @@ import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { awaitFirstReports } from '../../rollouts/methods/first-reports.ts';
 import type { JudgedMember } from '../../rules.ts';
 import { orderCharactersMax, readRunOrder } from '../rules/order.ts';
+import { detoursTo } from './detours.ts';
 
 export type RunRoute = {
   readonly grove: string;
@@ -43,7 +44,7 @@ const auditedOrdersMax = 64;
 export const runMethods = {
   /** On the leader: finds a route to a member, and tries it. */
   '/grove/run/route': method({
-    role: 'admin',
+    role: 'publish',
     storesNothing: true,
     params: () => z.strictObject({ ...turnParams(), on: nameSchema }),
     result: result<RunRoute>(),
@@ -60,20 +61,33 @@ export const runMethods = {
       const member = members.find(({ fp }) => fp === found.value.fingerprint);
       if (member === undefined || member.verdict.state === 'off') return refused('off', 'it is off');
       const hops = member.fp === ownFingerprint ? [] : routeTo(member, members);
-      if (hops === null) return refused('silent', 'it is off, or the leader knows no route to it');
-      const old = hops.find(isTooOld);
+      const old = (hops ?? [member]).find(isTooOld);
       if (old !== undefined)
         return refused('too-old', `${old.label} has Grove ${programOf(old)}, which is too old: upgrade it`);
-      const route = [ownFingerprint, ...hops.map(({ fp }) => fp)];
-      const answer = await system.passRun({ id, turn: runTurns.route, route }, '', { waitMs: wait_ms });
+      const tryRoutes = (ways: readonly (readonly JudgedMember[])[]) => {
+        const routes = ways.map((way) => [ownFingerprint, ...way.map(({ fp }) => fp)]);
+        const waitMs = Math.ceil(wait_ms / 2);
+        return firstAnswer(
+          routes.map((route) => system.passRun({ id, turn: runTurns.route, route }, '', { waitMs })),
+        );
+      };
+      const usual = hops === null ? [] : [hops];
+      const detours = () =>
+        detoursTo(call.node, hops ?? [member], members).filter((way) => !way.some(isTooOld));
+      // The usual route is asked again, so that its late answer still counts on a slow line.
+      const answer = (await tryRoutes(usual)) ?? (await tryRoutes([...usual, ...detours()]));
+      if (answer !== null) {
+        const { key, route } = answer;
+        return { ok: true, value: { grove: membership.groveId, label: member.label, key, route } };
+      }
+      if (hops === null) return refused('silent', 'it is off, or the leader knows no route to it');
       const way = hops.map(({ label }) => label).join(' or ');
-      if (answer === null) return refused('silent', `no answer: ${way} is off, or has Grove 0.14.0 or older`);
-      return { ok: true, value: { grove: membership.groveId, label: member.label, key: answer.key, route } };
+      return refused('silent', `no answer: ${way} is off, or has Grove 0.14.0 or older`);
     },
   }),
   /** On the leader: writes a signed order into the audit log, and sends it to the member with this key. */
   '/grove/run/order': method({
-    role: 'admin',
+    role: 'publish',
     params: () =>
       z.strictObject({
         ...turnParams(),
@@ -82,7 +96,7 @@ export const runMethods = {
         order: z.string().max(orderCharactersMax),
       }),
     result: result<PassedTurn>(),
-    run: (call, { order, key, ...turn }) => {
+    run: async (call, { order, key, ...turn }) => {
       const { node, actor } = call;
       const read = readRunOrder(order);
       const member = fingerprintOfKey(key);
@@ -95,15 +109,23 @@ export const runMethods = {
           const found = findMember(node, fingerprint);
           return found.ok ? found.value.label : fingerprint;
         });
-        recordAudit(node, { method: 'run', summary: `${read.summary}, on ${labels.join(', ')}`, actor });
+        // `auditSummaryFor` keeps the first line for admins.
+        const summary = `${read.words}\n${read.outline}, on ${labels.join(', ')}`;
+        recordAudit(node, { method: 'run', summary, actor });
         if (audited.push(read.digest) > auditedOrdersMax) audited.shift();
       }
-      return pass(call, { ...turn, turn: runTurns.order, body: order }, key);
+      const passed = await pass(call, { ...turn, turn: runTurns.order, body: order }, key);
+      if (passed.ok || passed.reason.details?.cause !== 'refused' || read.timeout_secs === undefined)
+        return passed;
+      const site = verdictsOf(node.system, node.clock)?.members.find(({ fp }) => fp === member);
+      if (site === undefined || !isOlderThan(16, site)) return passed;
+      const advice = `it has Grove ${programOf(site)}, which does not know --timeout: upgrade it, or leave out the option`;
+      return refused('too-old', `${advice} (its answer: ${passed.reason.message})`);
     },
   }),
   /** On the leader: carries any other turn to the member's root helper, and returns the answer with the member's signature. */
   '/grove/run/pass': method({
-    role: 'admin',
+    role: 'publish',
     storesNothing: true,
     params: () =>
       z.strictObject({
@@ -131,11 +153,27 @@ async function pass({ node }: DeployCall, { body, wait_ms, ...turn }: Passed, se
   return { ok: true, value: { body: answer.body, key: answer.key, signature: answer.signature } } as const;
 }
 
+/** Null when no question was answered. */
+function firstAnswer(asked: readonly Promise<RunMessage | null>[]): Promise<RunMessage | null> {
+  return new Promise((resolve, reject) => {
+    const all = asked.map(async (question) => {
+      const answer = await question;
+      if (answer !== null) resolve(answer);
+    });
+    Promise.all(all).then(() => resolve(null), reject);
+  });
+}
+
 function programOf({ evidence }: JudgedMember): string {
   return (evidence.heard && detailsOf(evidence.heard.report).program) ?? '';
 }
 
 // g[impl run.too-old]
 function isTooOld(member: JudgedMember): boolean {
-  return Number(/^0\.(\d+)\./.exec(programOf(member))?.[1]) < 15;
+  return isOlderThan(15, member);
+}
+
+/** `minor`: 15 stands for 0.15.0. */
+function isOlderThan(minor: number, member: JudgedMember): boolean {
+  return Number(/^0\.(\d+)\./.exec(programOf(member))?.[1]) < minor;
 }
