@@ -2,7 +2,7 @@
  * One join: it tries the addresses of an invite until one of them sends a payload that makes the node a member. The
  * supervisor then leaves `joining`, which stops this machine. So its only output is the reason for a failure.
  */
-import { assign, enqueueActions, sendTo, setup, stateIn } from 'xstate';
+import { assign, enqueueActions, or, sendTo, setup, stateIn } from 'xstate';
 import { joinRetriesMax } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
 import { toLinksActor } from '../actor-of-node.ts';
@@ -57,7 +57,10 @@ export const joinMachine = setup({
   },
   actors: { dialAttempt: dialAttemptMachine, arrival: unprovidedActor<ArrivalInput>('arrival') },
   guards: {
-    awaitsPayload: stateIn({ trying: { linked: 'awaiting' } }),
+    awaitsPayload: or([
+      stateIn({ trying: { linked: 'awaitingStart' } }),
+      stateIn({ trying: { linked: 'awaitingRest' } }),
+    ]),
     hasTargets: ({ context }) => remaining(context).length > 0,
     comesTooEarly: ({ context }) =>
       context.asksOnce !== true && context.retries < joinRetriesMax && hasEarlyRefusal(context),
@@ -128,7 +131,7 @@ export const joinMachine = setup({
       after: { joinTimeout: { target: 'failed', actions: 'noteTimeout' } },
       // Both time-outs measure silence: entering `trying` again restarts them.
       on: {
-        'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaiting.rest', reenter: true },
+        'link.receiving': { guard: 'awaitsPayload', target: '.linked.awaitingRest', reenter: true },
         'join.dialled': { target: '.linked', actions: 'noteDialled' },
       },
       states: {
@@ -155,26 +158,22 @@ export const joinMachine = setup({
           },
         },
         linked: {
-          initial: 'awaiting',
+          initial: 'awaitingStart',
           on: {
             'candidate.judged': { guard: 'isUnfit', target: '.closing', actions: 'dropUnfit' },
             'peer.closed': { target: 'choosing', actions: ['noteEnd', 'forgetLink'] },
           },
           states: {
             // g[impl membership.join-silent]
-            awaiting: {
-              initial: 'start',
+            awaitingStart: {
+              invoke: { src: 'arrival', id: 'arrival', input: ({ context }) => watch(context, 'start') },
+              after: { joinAnswerTimeout: giveUpLink },
               on: { 'peer.answered': 'answered' },
-              states: {
-                start: {
-                  invoke: { src: 'arrival', id: 'arrival', input: ({ context }) => watch(context, 'start') },
-                  after: { joinAnswerTimeout: giveUpLink },
-                },
-                rest: {
-                  invoke: { src: 'arrival', id: 'arrival', input: ({ context }) => watch(context, 'rest') },
-                  after: { joinStallTimeout: giveUpLink },
-                },
-              },
+            },
+            awaitingRest: {
+              invoke: { src: 'arrival', id: 'arrival', input: ({ context }) => watch(context, 'rest') },
+              after: { joinStallTimeout: giveUpLink },
+              on: { 'peer.answered': 'answered' },
             },
             // No time-out here: verifying and storing a payload may take long on a slow machine.
             answered: {},

@@ -1,6 +1,7 @@
 /** A new statechart needs a model and a drawing. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInspector } from '@statelyai/inspect';
 import { expect, it } from 'vitest';
 import type { AnyStateMachine } from 'xstate';
 import { readMachines } from '../../scripts/draw-machines.mjs';
@@ -30,4 +31,16 @@ it('every chart is drawn in docs/machines.md and on the page', async () => {
   const drawn = await readMachines(root, (file) => import(join(root, `${file}.ts`)));
   const missing = (await chartIds()).filter((id) => !drawn.some(({ machine }) => machine.id === id));
   expect(missing, 'end the name of the chart’s export in Machine').toEqual([]);
+});
+
+it("Stately's inspector gets every chart whole at its default depth", async () => {
+  const cutOff: string[] = [];
+  const inspector = createInspector({
+    send: (event) => {
+      if (event.type === '@xstate.actor' && /"\[(Object|Array)\]"/.test(event.definition ?? ''))
+        cutOff.push(event.name);
+    },
+  });
+  for (const logic of await allCharts()) inspector.actor({ logic, sessionId: logic.id } as never);
+  expect(cutOff).toEqual([]);
 });

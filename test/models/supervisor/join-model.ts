@@ -113,7 +113,7 @@ export const joinModel: Model<JoinMachine, JoinMemory> = {
     {
       mistake: 'a link is given up while its payload is judged',
       machine: redefined(joinMachine, (root) => {
-        state(root, 'trying.linked.awaiting').on = {};
+        state(root, 'trying.linked.awaitingStart').on = {};
       }),
       complaint: /one watch while a payload is awaited/,
     },
