@@ -29,6 +29,7 @@ import { systemClock as clock, systemRandom as random } from './system-ports.ts'
 
 interface ActorOptions extends NotifyOptions {
   readonly join?: string;
+  readonly label?: string;
   readonly joinRefused?: (message: string) => void;
   readonly helper?: string;
 }
@@ -48,7 +49,7 @@ interface ActorRow extends Child {
 }
 
 export function daemonActors(
-  { join, joinRefused, helper, notify, notifyAfter }: ActorOptions,
+  { join, label, joinRefused, helper, notify, notifyAfter }: ActorOptions,
   parts: ActorParts,
 ): Children<ActorRow> {
   const { system, served, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
@@ -88,7 +89,19 @@ export function daemonActors(
     tokenJoin: {
       logic:
         join !== undefined &&
-        provideTokenJoin({ join, endpoint, signer, served, store, random, log, warn, refused, isHealed }),
+        provideTokenJoin({
+          join,
+          label,
+          endpoint,
+          signer,
+          served,
+          store,
+          random,
+          log,
+          warn,
+          refused,
+          isHealed,
+        }),
       problems: (actor) => [...tokenJoinProblems(actor, store), ...ofForeignToken()],
     },
   };
