@@ -36,6 +36,16 @@ export interface HealthRecord {
   readonly failedMs: number | null;
   /** The version that the node held when the last passed check began; 0 before the first, and outside a grove. */
   readonly passedSeq: number;
+  /** Present from a failed check until a pass that does not leave the app unhealthy. */
+  readonly illness?: Illness | undefined;
+}
+
+/** Trials are named by their ids, and null stands for the time outside any. */
+interface Illness {
+  readonly beganIn: number | null;
+  /** The last `count` checks that failed all did so in this trial. */
+  readonly failedIn: number | null;
+  readonly count: number;
 }
 
 const checksKept = 10;
@@ -51,7 +61,8 @@ export function uncheckedRecord(isWatched: boolean, nowMs: number): HealthRecord
 export function afterPassedCheck(record: HealthRecord, passedSeq: number, nowMs: number): HealthRecord {
   const checks = [...record.checks, true].slice(-checksKept);
   const isHealthy = checks.length - 1 - checks.lastIndexOf(false) >= passesForHealthy;
-  return { ...(isHealthy ? withVerdict(record, 'healthy', nowMs) : record), checks, passedSeq };
+  const next = isHealthy ? withVerdict(record, 'healthy', nowMs) : record;
+  return { ...next, checks, passedSeq, illness: next.verdict === 'unhealthy' ? record.illness : undefined };
 }
 
 // g[impl report.health]
@@ -81,7 +92,7 @@ export function afterLapse(record: HealthRecord, nowMs: number): HealthRecord {
 }
 
 export function afterPassedProbation(record: HealthRecord, passedSeq: number, nowMs: number): HealthRecord {
-  return { ...withVerdict(record, 'healthy', nowMs), passedSeq };
+  return { ...withVerdict(record, 'healthy', nowMs), passedSeq, illness: undefined };
 }
 
 export function afterFailedProbation(
@@ -99,6 +110,44 @@ export function failedInTrial({ failedInTrial: failed }: HealthRecord, trial: nu
 /** The failures among the last ten checks. */
 export function recentFailures({ checks }: HealthRecord): number {
   return checks.filter((passed) => !passed).length;
+}
+
+/** A service needs a moment to recover after an abort. So many failed checks later, its illness is no longer that trial's. */
+const failuresAfterTrialMax = 5;
+
+// g[impl trial.excuse]
+/**
+ * Notes where a check has failed, and has to come before `afterFailedCheck`. `trial`: the one whose values run on this member.
+ * `isChanging`: the member is still taking tried values or undoing them, so an earlier trial's values may be the cause.
+ */
+export function withIllness(record: HealthRecord, trial: number | null, isChanging: boolean): HealthRecord {
+  const { beganIn = trial, failedIn, count = 0 } = record.illness ?? {};
+  if (isExcused(record) || (isChanging && beganIn !== trial)) return record;
+  return { ...record, illness: { beganIn, failedIn: trial, count: failedIn === trial ? count + 1 : 1 } };
+}
+
+// g[impl trial.excuse]
+/** Whether an app or a config was already failing outside a trial. Only that excuses it from staying healthy in one. */
+export function isExcused({ illness, checks }: HealthRecord): boolean {
+  if (illness?.failedIn !== null) return false;
+  return illness.beganIn === null || (illness.count >= failuresAfterTrialMax && checks.at(-1) !== true);
+}
+
+export function isIllFromTrial(record: HealthRecord): boolean {
+  return record.illness !== undefined && !isExcused(record);
+}
+
+// g[impl trial.bystanders]
+/** The health of an app or a config that the trial does not change. One that an earlier trial has made ill gets time to recover. */
+export function bystanderHealth(
+  record: HealthRecord,
+  { id, asked }: { readonly id: number; readonly asked: number | null },
+): HealthVerdict {
+  const { verdict, checks, passedSeq, illness } = record;
+  if (verdict !== 'unhealthy')
+    return checks.at(-1) === false || passedSeq < (asked ?? 0) ? 'unchecked' : verdict;
+  if (illness === undefined || illness.beganIn === id || isExcused(record)) return verdict;
+  return illness.failedIn === id && illness.count >= failuresForUnhealthy ? verdict : 'unchecked';
 }
 
 /** Why an app is checked more often than `every` says. */
@@ -121,10 +170,11 @@ export function probationPauseMs({ within_ms }: Pick<AppConfirm, 'within_ms'>): 
 // g[impl report.health] g[impl trial.health]
 /** The pause after a check outside a probation; null for an app that is not checked then. */
 export function checkPauseMs(
-  { verdict, checks, awaitsRecovery }: HealthRecord,
+  record: HealthRecord,
   confirm: AppConfirm,
   { isInTrial, isBystander = false, isRetried }: CheckTrigger,
 ): number | null {
+  const { verdict, checks, awaitsRecovery } = record;
   const { every_ms: everyMs = Number.POSITIVE_INFINITY, within_ms: withinMs } = confirm;
   const isTried = isInTrial && !isBystander;
   if (confirm.every_ms === undefined && !isTried)
@@ -134,7 +184,7 @@ export function checkPauseMs(
   if (verdict === 'unchecked' || isRetried) return Math.min(everyMs, quickPauseMs);
   // g[impl trial.bystanders]
   const isInDoubt = isInTrial && verdict === 'healthy' && checks.at(-1) === false;
-  return isTried || isInDoubt
+  return isTried || isInDoubt || isIllFromTrial(record)
     ? Math.min(everyMs, Math.max(quickPauseMs, probationPauseMs(confirm)))
     : everyMs;
 }

@@ -116,6 +116,51 @@ describe('a member with a second app', () => {
     expect((await status()).state).toBe(state);
   });
 
+  // g[verify trial.excuse]
+  it.each([
+    ['is bad too', 'aborted', 0, () => one.param('release') !== '1.5'],
+    ['is good', 'promoted', 0, tries],
+    ['meets an outage that has outlasted the first', 'promoted', bakeMs, () => ranWith(one).includes('1.6')],
+  ])('a second trial that %s is %s', async (_title, state, pauseMs, fails) => {
+    failTill(one, fails);
+    await tryRelease('1.6');
+    for (let ms = 0; ms < 2 * bakeMs && (await status()).state !== 'aborted'; ms += 500) grove.advance(500);
+    expect((await status()).state).toBe('aborted');
+    grove.advance(pauseMs);
+    await tryRelease('1.7');
+    grove.advance(3 * bakeMs);
+    expect((await status()).state).toBe(state);
+  });
+
+  // g[verify trial.excuse]
+  it.each([
+    ['1.5.1', 'promoted'],
+    ['1.7', 'aborted'],
+  ])('counts no failure while a slow undo runs, and the next trial of %s is %s', async (release, state) => {
+    let running = '1.5';
+    let begun = { release: running, atMs: 0 };
+    let nowMs = 0;
+    one.hooks.manner = ({ command, environment: { OPERATION, PARAM_RELEASE = '' } }) => {
+      if (OPERATION === 'on_change') begun = { release: PARAM_RELEASE, atMs: nowMs };
+      if (OPERATION === 'on_change') return { ms: 15_000 };
+      if (nowMs - begun.atMs >= 15_000) running = begun.release;
+      return { exitCode: Number(command[0] === 'till' && !running.startsWith('1.5')) };
+    };
+    const ended = async () => {
+      for (let rounds = 0; rounds < 300 && (await status()).ended_seq === null; rounds += 1) {
+        nowMs += 1_000;
+        grove.advance(1_000);
+      }
+      return (await status()).state;
+    };
+    await tryRelease('1.6');
+    expect(await ended()).toBe('aborted');
+    nowMs += 10_000;
+    grove.advance(10_000);
+    await tryRelease(release);
+    expect(await ended()).toBe(state);
+  });
+
   // g[verify trial.bystanders] g[verify report.likely-cause]
   it('passes a trial when that app was unhealthy before, and blames no version that a check had passed', async () => {
     failTill(one, () => true);
