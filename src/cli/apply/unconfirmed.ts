@@ -4,6 +4,7 @@
  * A value behind a freeze fails every run: its members are there, and nothing publishes it when the freeze ends.
  */
 
+import { type AskedValue, appliedValues } from '../../deploy/rollouts/methods/wait/asked-values.ts';
 import { leftOutFailure } from '../../deploy/rollouts/methods/wait/wait-failures.ts';
 import type { PlannedRequest } from '../../settings/index.ts';
 import type { PublishedAnswer } from '../answer-types.ts';
@@ -17,10 +18,11 @@ type Answer = Pick<PublishedAnswer, 'left_out'> & { readonly changes: readonly u
 /** The values that `--wait` judges if nothing was published: none if the trial leaves out the file's other changes. The values of absent members never count. */
 export async function awaitedValues(
   context: CommandContext,
-  values: PlannedRequest['set'],
+  request: PlannedRequest,
   { changes, left_out = [] }: Answer,
   { tryOn, wait, all }: PublishOptions,
-): Promise<PlannedRequest['set']> {
+): Promise<readonly AskedValue[]> {
+  const values = appliedValues(request, { left_out });
   if (changes.length > 0 || tryOn === undefined || wait !== true || all === true) return values;
   if (left_out.length > 0) return [];
   const away = await askAbsent(context);

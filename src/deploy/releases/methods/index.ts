@@ -7,6 +7,7 @@ import type { Release } from '../../apps/methods/fleet-results.ts';
 import { method } from '../../method.ts';
 import { revertParams, rollbackParams, undoParams } from '../../rollouts/methods/publish/params.ts';
 import type { Reverted, Undone } from '../../rollouts/methods/publish/results.ts';
+import { notingAnswer } from '../../rollouts/methods/wait/noted-answers.ts';
 import { withChangedFiles } from './changed-files.ts';
 import { historyParams, listHistory } from './history.ts';
 import { releasesOf } from './releases.ts';
@@ -39,14 +40,14 @@ export const releasesMethods = {
     role: 'publish',
     params: revertParams,
     result: result<Reverted>(),
-    run: revertSettings,
+    run: notingAnswer('/grove/revert', revertSettings),
   }),
   /** Takes back what one version changed: the newest, `seq`, or the one that fails on a member. Changing groups needs `admin`. */
   '/grove/undo': method({
     role: 'publish',
     params: undoParams,
     result: result<Undone>(),
-    run: undoVersion,
+    run: notingAnswer('/grove/undo', undoVersion),
   }),
   /** Publishes an earlier release of an app. Default: the last good one, at the one place where the app is set. */
   '/grove/rollback': method({
@@ -54,7 +55,7 @@ export const releasesMethods = {
     params: rollbackParams,
     result: result<RolledBack>(),
     run: async (call, request) => {
-      const done = await rollBack(call, request);
+      const done = await notingAnswer('/grove/rollback', rollBack)(call, request);
       if (!done.ok) return done;
       const changes = done.value.changes.map((one) => withChangedFiles(call, one));
       return { ok: true, value: { ...done.value, changes } };

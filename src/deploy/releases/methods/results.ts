@@ -3,9 +3,12 @@ import type { AskedBy, HistoryEntry, ValueSource } from '../../../operator/index
 import type { HistoryChange } from '../../../protocol/types.ts';
 import type { JudgedRelease, Release } from '../../apps/methods/fleet-results.ts';
 import type { Published } from '../../rollouts/methods/publish/results.ts';
+import type { Answered } from '../../rollouts/methods/wait/noted-answers.ts';
 
 export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
   readonly changes: readonly ListedChange[];
+  /** What else the answers with this number have said, for a wait. Only on the node that gave them. */
+  readonly answered?: Answered;
 }
 
 export type ListedChange = HistoryChange & {

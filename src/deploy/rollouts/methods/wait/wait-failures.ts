@@ -1,4 +1,5 @@
 /** Why a wait has not succeeded, in the same codes and words for the command line and for programs. */
+import { OperatorError } from '../../../../operator/operator-error.ts';
 import { spanText } from '../../../../text/index.ts';
 import { hurryCommands, neverOpens, openingText, type WindowWait } from '../../../rules.ts';
 import type { WaitState } from '../../rules/wait-end.ts';
@@ -32,6 +33,14 @@ export function rolloutFailure(ended: EndedRollout | null, request?: string): Wa
   const message = `version ${seq} is published, and ${what} ${labelList(missing)}.${ofLost}${fetching.sentence} See \`seedling-ctl rollout\``;
   const details = { seq, members: missing, lost, ...fetching.details };
   return { code: 'not_followed', message, details };
+}
+
+/** `cause` ended the wait's last question. Its own code would say that the change was refused, or never sent. */
+export function noVerdict(seq: number, cause: OperatorError | WaitFailure): WaitFailure {
+  const details =
+    cause instanceof OperatorError ? { cause: cause.failure } : { ...cause.details, cause: cause.code };
+  const message = `the wait for version ${seq} has no verdict, and takes nothing back. To wait again, run \`seedling-ctl rollout --seq ${seq}\`. Its last question failed: ${cause.message}`;
+  return { code: 'no_verdict', message, details: { ...details, seq } };
 }
 
 /** A wait for the whole grove speaks of the newest version. */

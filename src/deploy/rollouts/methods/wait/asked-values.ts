@@ -1,0 +1,40 @@
+/** The values that a request is about. One that publishes nothing is judged by them, so that repeating a failed request does not succeed. */
+import type { AnswerOf, RequestOf } from '../../../../daemon/methods/index.ts';
+import { paramOfApp } from '../../../../protocol/index.ts';
+
+/** `on` is as the request has it: a group, a label or a fingerprint. */
+export type AskedValue = { readonly name: string; readonly on?: string };
+type GivenValue = { readonly name: string; readonly on?: string | undefined };
+
+type Params = RequestOf<'/grove/params/set'> &
+  RequestOf<'/grove/params/apply'> &
+  RequestOf<'/grove/rollback'>;
+
+/** Undefined for a method that names no values. */
+export function askedValues(
+  method: string,
+  params: object,
+  answer: object,
+): readonly AskedValue[] | undefined {
+  const { name = '', on, app = '' } = params as Partial<Params>;
+  const { place } = answer as Partial<AnswerOf<'/grove/rollback'>>;
+  if (method === '/grove/params/set') return [askedValue({ name, on })];
+  if (method === '/grove/rollback')
+    return [askedValue({ name: paramOfApp(app), on: place?.member?.fingerprint ?? place?.group })];
+  return method === '/grove/params/apply' ? appliedValues(params, answer) : undefined;
+}
+
+/** The values that a file sets or unsets, without those that the leader has left out. */
+export function appliedValues(
+  { set, unset }: { readonly set?: readonly GivenValue[]; readonly unset?: readonly (string | GivenValue)[] },
+  { left_out = [] }: Pick<AnswerOf<'/grove/params/apply'>, 'left_out'>,
+): readonly AskedValue[] {
+  return [...(set ?? []), ...(unset ?? [])]
+    .map((one) => askedValue(typeof one === 'string' ? { name: one } : one))
+    .filter(({ name, on }) => !left_out.some((one) => one.name === name && one.group === on));
+}
+
+/** Drops the value's text, which may be a secret. */
+function askedValue({ name, on }: GivenValue): AskedValue {
+  return on === undefined ? { name } : { name, on };
+}

@@ -1,0 +1,75 @@
+/**
+ * On the leader: what an answer has said beyond the changes of its version, so that a wait by number judges the same.
+ *
+ * The hard case is a request that publishes nothing. It gets the number of somebody else's change, and a job that has repeated a refused
+ * value must not succeed with that number.
+ */
+import { whenStoreFails } from '../../../../../actors/index.ts';
+import { declareNote } from '../../../../ports/index.ts';
+import type { Refusal, Result } from '../../../../protocol/types.ts';
+import type { DeployCall, DeployView } from '../../../method.ts';
+import type { Published } from '../publish/results.ts';
+import { type AskedValue, askedValues } from './asked-values.ts';
+
+export interface Answered extends Pick<Published, 'trial' | 'first_values_seq' | 'left_out'> {
+  /** The values of a request that this version asks members to try again. */
+  readonly values?: readonly AskedValue[];
+  /** The values of later requests that published nothing, and so got this number. `all`: they are too many to list, or unknown. */
+  readonly repeated?: readonly AskedValue[] | 'all';
+}
+
+const answeredNote = declareNote<readonly (readonly [seq: number, Answered])[]>('answered', []);
+const versionsMax = 32;
+const valuesMax = 64;
+
+/** The field of a version in the history. */
+export function answeredAt(
+  { store }: Pick<DeployView, 'store'>,
+  seq: number,
+): { readonly answered?: Answered } {
+  const answered = new Map(store.note(answeredNote)).get(seq);
+  return answered === undefined ? {} : { answered };
+}
+
+/** Wraps the handler of a method that publishes values. */
+export function notingAnswer<
+  Params extends { readonly dry_run?: boolean | undefined },
+  Answer extends Published,
+>(method: string, run: (call: DeployCall, params: Params) => Promise<Result<Answer, Refusal>>): typeof run {
+  return async (call, params) => {
+    const outcome = await run(call, params);
+    if (!outcome.ok || params.dry_run === true) return outcome;
+    const { value } = outcome;
+    // The version is published, so a full disk must not turn its answer into a refusal.
+    const notes = whenStoreFails(
+      () => note(call.node, value, askedValues(method, params, value)),
+      (detail) => [...(value.notes ?? []), `A wait by number may miss a part of this request: ${detail}`],
+    );
+    return notes === undefined ? outcome : { ok: true, value: { ...value, notes } };
+  };
+}
+
+function note(node: DeployView, answer: Published, values: readonly AskedValue[] | undefined): undefined {
+  const { seq, changes, retry, trial = seq, first_values_seq, left_out } = answer;
+  const all = new Map(node.store.note(answeredNote));
+  const earlier = all.get(seq) ?? {};
+  const isRepeated = changes.length === 0 && retry === undefined && answer.trial === undefined;
+  const answered = {
+    ...(trial !== seq && { trial }),
+    ...(first_values_seq !== undefined && { first_values_seq }),
+    ...(left_out && { left_out }),
+    ...(retry && values && { values }),
+    ...earlier,
+    ...(isRepeated && { repeated: together(earlier.repeated ?? [], values ?? 'all') }),
+  };
+  if (JSON.stringify(answered) === JSON.stringify(earlier)) return;
+  node.store.keepNotes(answeredNote.of([...all.set(seq, answered)].slice(-versionsMax)));
+}
+
+type Repeated = NonNullable<Answered['repeated']>;
+
+function together(earlier: Repeated, later: Repeated): Repeated {
+  if (earlier === 'all' || later === 'all') return 'all';
+  const distinct = new Map([...earlier, ...later].map((one) => [JSON.stringify(one), one]));
+  return distinct.size > valuesMax ? 'all' : [...distinct.values()];
+}
