@@ -175,8 +175,10 @@ async function diffApp(context: CommandContext, name: string): Promise<void> {
 async function ask({ request, output }: CommandContext, what: 'run' | 'retry', name: string): Promise<void> {
   const answer = await request(`/apps/${what}`, { app: name });
   if (shownAsJson(output, answer)) return;
-  const { schedule } = answer;
-  if (schedule === 'accepted') output.line(`${safe(name)} runs: seedling-ctl apps logs ${safe(name)}`);
+  const { schedule, not_waited_for: skipped } = answer;
+  const early = skipped === undefined ? '' : `, and did not wait for ${safe(skipped.join(', '))}`;
+  if (schedule === 'accepted')
+    output.line(`${safe(name)} runs${early}: seedling-ctl apps logs ${safe(name)}`);
   else if (what === 'run') output.line(`${safe(name)} has nothing to run`);
   else output.line(`nothing of ${safe(name)} failed: \`apps run ${safe(name)}\` runs it all the same`);
 }

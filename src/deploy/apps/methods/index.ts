@@ -257,7 +257,7 @@ export const appsMethods = {
 type Settled = AppApplied & Mapped;
 
 const applied = ['app', 'created', 'changed', 'schedule', 'generation'] as const;
-const scheduled = ['schedule', 'generation'] as const;
+const scheduled = ['schedule', 'generation', 'not_waited_for'] as const;
 const mapped = ['app', 'app_param', 'grove_param', 'applied', 'seq', 'schedule', 'generation'] as const;
 
 async function create<Field extends keyof Settled>(

@@ -143,6 +143,8 @@ export interface Scheduled {
   /** `accepted`: the app has begun to apply the change. */
   readonly schedule: 'accepted' | 'not_scheduled';
   readonly generation: number;
+  /** Of a run or a retry: the earlier apps for which it would have waited without the request. */
+  readonly not_waited_for?: readonly string[];
 }
 
 export interface AppCreated extends Warned {
