@@ -45,9 +45,9 @@ export function revertInstead(
 ): PartialRevert | undefined {
   const { effectOf, newestSeq } = history;
   const [app] = troubles.map((trouble) => trouble.app);
-  const releases = releasesInOrder(member, app);
-  if (releases.some((name) => cause.changed.includes(name)))
-    return revertTogether(cause, releases, member, history);
+  const ordered = withWaitingApps(member, app);
+  if (ordered.some((one) => cause.changed.includes(paramOfApp(one))))
+    return revertTogether(cause.seq, ordered, member, history);
   const { heard } = member.evidence;
   const rotated = effectOf(cause.seq)?.rotated() ?? [];
   let names = cause.changed.filter(
@@ -74,26 +74,38 @@ export function revertInstead(
   return { seq: firstBad - 1, names: levels?.length === 0 ? [] : names, levels };
 }
 
-/** The params of the app's definition, and of those of the apps that wait for it. Empty if no app waits. */
-function releasesInOrder({ evidence: { heard } }: JudgedMember, app: string | undefined): readonly string[] {
+/** The app, and those that wait for it, also through others. Empty if no app waits. */
+function withWaitingApps({ evidence: { heard } }: JudgedMember, app: string | undefined): readonly string[] {
   if (heard === null || app === undefined) return [];
-  const waiting = troublesOf(heard.report).flatMap((one) => (one.after === app ? one.app : []));
-  return waiting.length === 0 ? [] : [app, ...waiting].map(paramOfApp);
+  const apps = new Set([app]);
+  for (const awaited of apps)
+    for (const one of troublesOf(heard.report)) if (one.after === awaited) apps.add(one.app);
+  return apps.size === 1 ? [] : [...apps];
 }
 
 // g[impl order.way-back]
-/** An undo is right if one version has brought all these releases. Otherwise it would leave a waiting release, or bring back a failed one. */
-function revertTogether(
-  cause: LikelyCause,
-  releases: readonly string[],
+/** An undo is right if one version has brought all these releases. Otherwise it would leave a waiting release, or bring back a failed one. The first of `apps` is the awaited one. */
+export function revertTogether(
+  causeSeq: number,
+  apps: readonly string[],
   { fp, evidence: { heard } }: JudgedMember,
   { effectOf, newestSeq }: History,
 ): PartialRevert | undefined {
   const changes = (seq: number, names: readonly string[]) => effectOf(seq)?.changedFor(fp, names) ?? [];
-  const earlier = downFrom(effectOf, cause.seq, heard?.passedSeq ?? cause.seq);
-  const firstBad = earlier.findLast((seq) => changes(seq, releases.slice(0, 1)).length > 0) ?? cause.seq;
-  const since = downFrom(effectOf, newestSeq, firstBad - 1);
-  if (since.every((seq) => seq === cause.seq || changes(seq, releases).length === 0)) return undefined;
+  const releases = apps.map(paramOfApp);
+  const earlier = downFrom(effectOf, causeSeq, heard?.passedSeq ?? causeSeq);
+  const brings = (app: string) => (seq: number) => changes(seq, [paramOfApp(app)]).length > 0;
+  const [awaited = '', ...waiting] = apps;
+  const firstBad = earlier.findLast(brings(awaited)) ?? causeSeq;
+  // A release that waits may be older than the one that it waits for.
+  const waitingSeqs = waiting.flatMap((app) => {
+    const listed = listedApp(heard?.report, app);
+    const hasRun = listed?.digest === undefined && listed?.seq !== null;
+    return earlier.find((seq) => brings(app)(seq) && (!hasRun || seq > (heard?.report.seq ?? 0))) ?? [];
+  });
+  const firstSeq = Math.min(firstBad, ...waitingSeqs);
+  const since = downFrom(effectOf, newestSeq, firstSeq - 1);
+  if (since.every((seq) => seq === causeSeq || changes(seq, releases).length === 0)) return undefined;
   const rotated = effectOf(firstBad)?.rotated() ?? [];
   const values =
     effectOf(firstBad)
@@ -101,7 +113,7 @@ function revertTogether(
       .filter((name) => !rotated.includes(name)) ?? [];
   const names = [...new Set([...since.flatMap((seq) => changes(seq, releases)), ...values])];
   const effects = since.flatMap((seq) => effectOf(seq) ?? []);
-  return { seq: firstBad - 1, names, levels: onlyLevels(effects, fp, names) };
+  return { seq: firstSeq - 1, names, levels: onlyLevels(effects, fp, names) };
 }
 
 /** The levels whose last change reached the member, if that of another level did not. `versions`: the newest first. */
