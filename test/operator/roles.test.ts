@@ -36,9 +36,22 @@ describe('the roles of keys', () => {
   it('only methods of params, sources, trials and requests to members are open to publish, and no method that changes keys or apps to read', () => {
     const needing = (role: OperatorRole) => methodNames.filter((name) => methodRoles[name] === role);
     const ofParamsOrTrials =
-      /^\/grove\/(params|sources|trial|apply|retry|restart|rollback|diagnose|revert|undo|withdraw)\b/;
+      /^\/grove\/(params|sources|trial|apply|retry|restart|rollback|diagnose|run|revert|undo|withdraw)\b/;
     expect(needing('publish').filter((name) => !ofParamsOrTrials.test(name))).toEqual([]);
     expect(needing('read').filter((name) => /^\/(keys|apps)\/(?!list$|show$)/.test(name))).toEqual([]);
+  });
+
+  // g[verify run.recorded]
+  it('only an admin reads the words of a run, also in a line of 0.15.0, and `audit` pages through all lines', async () => {
+    const line = { at: '2026-05-07T12:00:00Z', actor: { kind: 'ctl', id: 'x', display: 'x' }, method: 'run' } as const;
+    for (let count = 0; count < 1_100; count += 1) node.served.store.appendAudit({ ...line, summary: `["secret"]\nas ${count}` });
+    node.served.store.appendAudit({ ...line, summary: '["mysql","-psecret"] as root' });
+    const seen = JSON.stringify(await (await connectAs('publish')).request('/server/audit'));
+    expect(seen).toMatch(/^(?!.*secret).*"a command".*"a command as 1099"/);
+    const all: { summary: string }[] = JSON.parse((await run('--json', 'audit', '--limit', '10000')).stdout);
+    expect(all.filter(({ summary }) => summary.includes('secret'))).toHaveLength(1_101);
+    const before = /--before (\d+)/.exec((await run('audit', '--limit', '2')).stderr)?.[1] ?? '';
+    expect((await run('audit', '--limit', '1', '--before', before)).stdout).toContain('as 1099');
   });
 
   // i[verify roles.refusal]
