@@ -29,6 +29,8 @@ export const publishRecordsMax = 1_000;
 export const publishLeadRecordsMax = 100;
 /** Events of the log in one frame. */
 export const eventsPerFrameMax = 256;
+/** Number of ended statecharts whose final context is kept. */
+export const finalContextsKept = 256;
 /** Longest record as JSON. A longer one is sent without its fields. */
 export const recordBytesMax = 4_096;
 /** Interval of the heartbeat that each page has to answer. */

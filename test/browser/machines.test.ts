@@ -1,7 +1,10 @@
 /** The machines view against real nodes: the current state on the chart, the sequence of events. */
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
+import { makeSigningKey } from '../deploy/apps/signing-key.ts';
+import { allLinked, formGrove } from '../processes/publishing.ts';
 import { seriousFindings } from './axe.ts';
 import { keyboard } from './hands.ts';
 import { eventWords, type Mark, recordMarks } from './machines-page.ts';
@@ -100,6 +103,69 @@ describe('the machines view', () => {
     await expect
       .poll(async () => (await page.locator('.actor-name').allTextContents()).slice(0, 5))
       .toEqual(['supervisor', 'publisher', 'applier', 'dialLoop', 'peer clinic-1']);
+  });
+
+  it('stays with a link that closes, shows its final context, and finds it again after a reload', async ({
+    place,
+    browser,
+  }) => {
+    const [leader, first] = await growGrove(place, ['office', 'clinic-1']);
+    await first.stop();
+    const member = await place.start('clinic-1', { listen: [first.listening[0]] });
+    await allLinked(leader, member);
+    const page = await browser.open(leader, {
+      view: `machines/chart?actor=peer.${member.fingerprint.slice(0, 8)}`,
+    });
+    await page.locator('.is-good [data-state="linked"].active').waitFor();
+    const context = async () => JSON.parse((await page.locator('.context').textContent()) ?? '');
+    await page.locator('.context', { hasText: '"end": null' }).waitFor();
+    const { linkId } = await context();
+    await member.stop();
+    for (const isReloaded of [false, true]) {
+      if (isReloaded) await page.reload();
+      await page.locator('.is-unknown [data-state="closed"].active').waitFor();
+      await page.locator('.context', { hasText: '"end": {' }).waitFor();
+      expect(await context()).toMatchObject({ linkId });
+      await page.locator('.actor.is-unknown[aria-pressed="true"]').waitFor();
+    }
+
+    await page.getByRole('link', { name: 'Events', exact: true }).click();
+    await page.getByLabel('Event type contains').fill('wire.closed');
+    await expect
+      .poll(async () =>
+        (await page.locator('.event:not(.lost)').allTextContents()).every((row) =>
+          row.includes('wire.closed'),
+        ),
+      )
+      .toBe(true);
+    await page.locator('.event button', { hasText: 'wire.closed' }).first().click();
+    await page.getByText('Its fields were not recorded').getByRole('link').click();
+    await page.locator('.activity').getByText('Link with clinic-1 ended: shutting_down').first().waitFor();
+  });
+
+  it('lights the chart of a fetch with each fetch that runs', async ({ place, browser }) => {
+    const key = makeSigningKey(place.path);
+    const env = { SEEDLING_APP_SIGNERS: `${key.file}.pub` };
+    const [leader, member] = await Promise.all([
+      place.start('office', { env }),
+      place.start('site', { env, argv: ['--inspect', '127.0.0.1:0'] }),
+    ]);
+    await formGrove(place, leader, member);
+    const page = await browser.open(member, { view: 'machines/all' });
+    await page.locator('[data-actor="supervisor"]').waitFor();
+    await page.locator('[data-machine="fetch"] h3 button').click();
+    const file = place.directory('shop.json');
+    const render = [{ source: 'shop/', target: `${place.directory('www')}/` }];
+    writeFileSync(file, JSON.stringify({ app: 'shop', user: userInfo().username, confirm: false, render }));
+    mkdirSync(place.directory('shop'));
+    let title = 'no fetch';
+    for (const text of ['one', 'two']) {
+      writeFileSync(place.directory('shop/page'), text);
+      await leader.ask('apps', 'deploy', file, '--key', key.file, '--on', member.fingerprint);
+      const heading = page.locator('.panel h2', { hasText: 'fetch of source', hasNotText: title });
+      title = (await heading.textContent()) ?? '';
+      await page.locator('[data-chart="fetch"] .atomic.active').waitFor();
+    }
   });
 
   it('draws every machine, and shows of an actor its state, its delays and its context', async ({

@@ -27,7 +27,10 @@ describe('a trace of a simulation', () => {
     await page.locator('[data-chart="peer"] [data-state="linked"].active').waitFor();
     await page.getByLabel('Moment').press('Home');
     await page.locator('[data-chart="peer"] [data-state="greeting"].active').waitFor();
+    await page.reload();
+    await page.locator('[data-chart="peer"] [data-state="greeting"].active').waitFor();
     await page.getByRole('button', { name: 'Back to this node' }).click();
+    await page.reload();
     await page.locator('[data-actor="endpoint"]').waitFor();
   });
 
@@ -94,10 +97,11 @@ describe('a trace of a simulation', () => {
     await page.getByRole('link', { name: 'Chart', exact: true }).click();
     await page.locator('[data-state="member.leading"].active').waitFor();
 
-    const violation = '{"at":9000,"node":"n2","event":"violation","detail":"seq-never-falls: 3 after 4"}';
+    const detail = 'seq-never-falls: version 3 came after version 4, which this node had stored';
+    const violation = JSON.stringify({ at: 9000, node: 'n2', event: 'violation', detail });
     writeFileSync(file, readFileSync(file, 'utf8').split('\n').toSpliced(100, 0, violation).join('\n'));
     await page.setInputFiles('input[type=file]', file);
-    await page.locator('.event.picked.of-failure', { hasText: 'seq-never-falls: 3 after 4' }).waitFor();
+    await page.locator('.event.picked.of-failure text', { hasText: detail }).waitFor();
   });
 
   it('that is none is refused in plain words, and what is shown stays', async ({ place, browser }) => {
@@ -148,6 +152,13 @@ describe('the page over a trace', () => {
         .getByLabel('Trace file')
         .setInputFiles({ name: 'other.jsonl', mimeType: 'text/plain', buffer: Buffer.from(trace) });
       await page.locator('.source-name', { hasText: 'other.jsonl' }).waitFor();
+      await page.reload();
+      await page.locator('.source-name', { hasText: 'other.jsonl' }).waitFor();
+      // The browser keeps only the trace that was opened last.
+      const second = await page.context().newPage();
+      await second.goto(page.url());
+      await second.getByLabel('Trace file').setInputFiles(traceFile);
+      await second.locator('.source-name', { hasText: 'run.jsonl' }).waitFor();
       await page.reload();
       await page.getByText('The reload closed other.jsonl: open it again.').waitFor();
     } finally {

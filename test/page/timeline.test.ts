@@ -423,6 +423,27 @@ describe('a trace', () => {
     expect(model.counts.get('failure')).toBe(3);
   });
 
+  it('counts a power cut as one failure, and a clean stop as none', () => {
+    const lines = [
+      { at: 1, node: 'world', event: 'stop', detail: 'node=1' },
+      {
+        at: 1,
+        node: 'n1',
+        event: 'state',
+        actor: 'supervisor',
+        detail: 'links.closed',
+        before: 'stopping.closing',
+        after: 'stopped',
+      },
+      { at: 1, node: 'n1', event: 'stopped', detail: '' },
+      { at: 2, node: 'world', event: 'power-cut', detail: 'nodes=[0]' },
+      { at: 2, node: 'n0', event: 'crashed', detail: '' },
+    ].map((line) => JSON.stringify(line));
+    const model = new SequenceRows(readTrace(lines.join('\n'), 'a', machines).timeline, openFilter);
+    model.update();
+    expect(model.counts.get('failure')).toBe(1);
+  });
+
   it('reads a trace file with unknown lines in it', () => {
     const text = [
       '{"at":5,"node":3,"actor":"supervisor/peer.q1","event":"hello","before":"greeting","after":{"linked":"steady"}}',

@@ -1,4 +1,9 @@
-/** Which version each linked member reached when, as this node heard of it: bounded, newest last. */
+/**
+ * Which version each linked member reached when, where this node knows it: bounded, newest last.
+ *
+ * A peer tells the leader of a new version at once. It tells a member that has the version only seconds later, and a new link's
+ * first hello does not say since when the peer has had it. Those times would measure the announcement, so they are left out.
+ */
 import type { InspectionEvent } from 'xstate';
 import { convergencePublishesMax, type Publish, type ReachedMark } from '../contract.ts';
 import { type InspectedActor, machineOf, type ShownSnapshot } from './actors.ts';
@@ -15,6 +20,7 @@ interface Holding {
 
 /** What the tree's context says of one link. */
 interface PeerHolding {
+  readonly linkId: string;
   readonly fingerprint: string;
   readonly theirs: { readonly seq: number };
 }
@@ -25,7 +31,7 @@ export class Convergence {
   onMark: ((mark: ReachedMark) => void) | null = null;
   readonly #now: () => number;
   readonly #ownFingerprint: string;
-  /** The highest version each member said it holds. */
+  /** By link: the highest version that its peer said it holds. */
   readonly #held = new Map<string, number>();
   #ownSeq = 0;
   /** The links in the last snapshot of the tree. */
@@ -63,7 +69,8 @@ export class Convergence {
     const links = context.links as Links;
     if (links === this.#links) return;
     this.#links = links;
-    for (const { fingerprint, theirs } of links) this.#theirs(fingerprint, theirs.seq);
+    const leads = (context.claim as { readonly role: string } | null)?.role === 'leader';
+    for (const link of links) this.#theirs(link, leads);
   }
 
   #own(seq: number): void {
@@ -74,15 +81,17 @@ export class Convergence {
       this.#held.clear();
     }
     this.#ownSeq = seq;
-    if (seq > 0) this.#note(this.#ownFingerprint, seq, seq > this.#newest());
+    if (seq > 0) this.#note(this.#ownFingerprint, seq, seq > this.#newest(), () => true);
   }
 
-  #theirs(fingerprint: string, seq: number): void {
-    if (seq <= (this.#held.get(fingerprint) ?? 0)) return;
+  #theirs({ linkId, fingerprint, theirs: { seq } }: PeerHolding, leads: boolean): void {
+    const before = this.#held.get(linkId) ?? 0;
+    if (seq <= before) return;
     if (this.#held.size >= heldMax) this.#held.clear();
-    this.#held.set(fingerprint, seq);
+    this.#held.set(linkId, seq);
+    const isTimely = (publish: Seen) => publish.at === null || (leads && before > 0 && before < publish.seq);
     // The version in a new link's first hello counts as news only if it is newer than ours.
-    this.#note(fingerprint, seq, seq > Math.max(this.#newest(), this.#ownSeq));
+    this.#note(fingerprint, seq, seq > Math.max(this.#newest(), this.#ownSeq), isTimely);
   }
 
   #newest(): number {
@@ -90,14 +99,14 @@ export class Convergence {
   }
 
   /** A member that reached a version also has all earlier ones. */
-  #note(fingerprint: string, seq: number, isNew: boolean): void {
+  #note(fingerprint: string, seq: number, isNew: boolean, isTimely: (publish: Seen) => boolean): void {
     const at = this.#now();
     if (isNew) {
       const seen: Seen = { seq, at: null, reached: new Map() };
       this.#publishes = [...this.#publishes, seen].slice(-convergencePublishesMax);
     }
     for (const publish of this.#publishes) {
-      if (publish.seq <= seq && this.#mark(publish, fingerprint, at)) {
+      if (publish.seq <= seq && isTimely(publish) && this.#mark(publish, fingerprint, at)) {
         this.onMark?.({ seq: publish.seq, fingerprint, at });
       }
     }
@@ -115,5 +124,5 @@ export class Convergence {
   }
 }
 
-/** Number of nodes to remember: all members of a full grove, and some former members. */
+/** Number of links to remember: one to each member of a full grove, and some that have closed. */
 const heldMax = 4_096;

@@ -16,9 +16,9 @@ import {
   type Past,
   type ReachedMark,
 } from '../contract.ts';
-import { batchMs } from '../limits.ts';
+import { batchMs, finalContextsKept } from '../limits.ts';
 import type { Rounds } from '../queries/rounds.ts';
-import { actorsBelow, type InspectedActor, recordOf } from './actors.ts';
+import { actorsBelow, type InspectedActor, machineOf, recordOf } from './actors.ts';
 import { Convergence } from './convergence.ts';
 import { FlightRecorder, type Inspectable } from './flight-recorder.ts';
 import { gossipOf } from './gossip.ts';
@@ -52,6 +52,8 @@ export class FeedBroadcaster {
   readonly rounds: Rounds;
   readonly #pages = new Set<FeedReader>();
   readonly #readers = new Set<() => void>();
+  /** By actor, oldest first. An actor that has ended is no longer among its parent's children. */
+  readonly #finalContexts = new Map<string, ActorContext>();
   readonly #options: FeedBroadcasterOptions;
   readonly root: InspectedActor;
   #timer: unknown = null;
@@ -77,8 +79,9 @@ export class FeedBroadcaster {
       options.clock,
       (actor, event) => {
         this.convergence.witness(actor, event);
-        if (this.#reading > 0 && event.type === '@xstate.snapshot')
-          for (const page of this.#pages) page.changed(actor.sessionId);
+        if (event.type !== '@xstate.snapshot') return;
+        if (event.snapshot.status !== 'active' && machineOf(actor) !== null) this.#keepFinalContext(actor);
+        if (this.#reading > 0) for (const page of this.#pages) page.changed(actor.sessionId);
       },
       () => {
         if (this.#reading > 0) this.schedule();
@@ -174,9 +177,17 @@ export class FeedBroadcaster {
 
   contexts(ids: ReadonlySet<string>): readonly ActorContext[] {
     const all = actorsBelow(this.root).map(({ actor }) => actor);
-    return all
+    const running = all
       .filter(({ sessionId }) => ids.has(sessionId))
       .map((actor) => ({ ...contextOf(actor), gossip: gossipOf(actor, all) }));
+    return [...running, ...[...ids].flatMap((id) => this.#finalContexts.get(id) ?? [])];
+  }
+
+  /** Only what may be shown is kept, so that no payload stays in memory. */
+  #keepFinalContext(actor: InspectedActor): void {
+    this.#finalContexts.set(actor.sessionId, { ...contextOf(actor), delays: [] });
+    const [oldest = ''] = this.#finalContexts.keys();
+    if (this.#finalContexts.size > finalContextsKept) this.#finalContexts.delete(oldest);
   }
 
   /** The records of this range as one frame, which the pages share. */

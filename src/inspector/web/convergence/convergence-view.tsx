@@ -25,7 +25,8 @@ export function ConvergenceView() {
       <Section title="How a publish spreads" id="spread">
         <p class="lead">
           Each point is the time from the first sign of a version on this node until a member had it. It
-          includes the travel time of the member’s answer.
+          includes the travel time of the member’s answer. Only the leader hears from its peers at once: any
+          other node knows the delay only of the peers that had the version before it.
         </p>
         {list.length === 0 ? (
           <p class="empty">
@@ -59,7 +60,7 @@ function DelayTable({ list, nodes, own }: PlotProps) {
                 {fingerprint === own && <small> this node</small>}
               </th>
             ))}
-            <th scope="col">Slowest</th>
+            <th scope="col">Slowest known</th>
           </tr>
         </thead>
         <tbody>
@@ -77,7 +78,7 @@ function DelayTable({ list, nodes, own }: PlotProps) {
                   {delayWords(delays.get(fingerprint))}
                 </td>
               ))}
-              <td data-label="Slowest" class="tabular">
+              <td data-label="Slowest known" class="tabular">
                 {delayWords(slowestMs)}
               </td>
             </tr>

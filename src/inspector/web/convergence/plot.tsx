@@ -52,7 +52,9 @@ export function Plot({ list, nodes, own }: PlotProps) {
 
   const last = list.at(-1);
   const slowest =
-    last?.slowestMs === undefined ? 'no other node yet' : `slowest node after ${delayWords(last.slowestMs)}`;
+    last?.slowestMs === undefined
+      ? 'no other node yet'
+      : `slowest known node after ${delayWords(last.slowestMs)}`;
   const label = last === undefined ? '' : `Newest: version ${last.seq}, ${slowest}.`;
   return (
     <div

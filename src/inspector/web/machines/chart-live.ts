@@ -3,8 +3,8 @@
  * the SVG elements directly, because drawing the chart again for every event would be too slow.
  */
 import type { PageChart } from '../../charts/index.ts';
-import type { StateValue, TransitionTaken } from '../../contract.ts';
-import { activePaths, leavesOf } from '../data/timeline.ts';
+import type { TransitionTaken } from '../../contract.ts';
+import { activePaths, leavesOf, type TimelineActor } from '../data/timeline.ts';
 import { toneOf } from './meanings.ts';
 import { waysOut } from './ways-out.tsx';
 
@@ -40,15 +40,16 @@ export class LiveChart {
     });
   }
 
-  show(value: StateValue | null): void {
+  show(actor: Pick<TimelineActor, 'value' | 'ended'> | undefined): void {
+    const { value = null, ended = null } = actor ?? {};
     const next = new Set(activePaths(value));
     for (const path of this.active) if (!next.has(path)) this.states.get(path)?.classList.remove('active');
     for (const path of next) if (!this.active.has(path)) this.states.get(path)?.classList.add('active');
     const hasMoved = next.size !== this.active.size || [...next].some((path) => !this.active.has(path));
     this.active = next;
-    if (!hasMoved) return;
-    this.layer.setAttribute('class', `is-${toneOf(value)}`);
-    this.select(this.selected);
+    const tone = `is-${toneOf(value, this.chart.name, ended !== null)}`;
+    if (this.layer.getAttribute('class') !== tone) this.layer.setAttribute('class', tone);
+    if (hasMoved) this.select(this.selected);
   }
 
   /** Draws the arrows that leave this state bold; null: those that leave the current state. */

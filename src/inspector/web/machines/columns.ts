@@ -10,6 +10,8 @@ export interface Columns {
   readonly places: ReadonlyMap<string, number>;
   /** Of one column, in pixels. */
   readonly width: number;
+  /** Of a row, in pixels: the screen's, unless the columns need more. */
+  readonly rowWidth: number;
 }
 
 /** When there is no room for all, the peer actors share one column, and then the other nodes do. */
@@ -25,10 +27,15 @@ export function columnsOf(lines: readonly Lifeline[], room: number, mayShare: bo
     if (sharing.length > 0)
       groups = others.toSpliced(firstRemote < 0 ? others.length : firstRemote, 0, sharing);
   }
+  const width = Math.max(
+    columnWidthMin,
+    Math.min(columnWidthMax, Math.floor(room / Math.max(1, groups.length))),
+  );
   return {
     heads: groups.flatMap(headOf),
     places: new Map(groups.flatMap((group, place) => group.map(({ key }) => [key, place] as const))),
-    width: Math.max(columnWidthMin, Math.min(columnWidthMax, Math.floor(room / Math.max(1, groups.length)))),
+    width,
+    rowWidth: Math.max(Math.floor(room), groups.length * width, width),
   };
 }
 

@@ -10,7 +10,8 @@ import type { Row } from './sequence-model.ts';
 export const rowHeight = 22;
 /** Of a label's letters, on average. */
 const letterWidth = 6.5;
-const lettersMax = 64;
+/** Between a lifeline and a label beside it. */
+const labelGap = 22;
 
 export function LineHead({ line }: { readonly line: Lifeline }) {
   return (
@@ -71,7 +72,7 @@ export function EventRow({ row, lines, columns, isPicked }: EventRowProps) {
 
 function Picture({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
   return (
-    <svg width={Math.max(1, columns.heads.length) * columns.width} height={rowHeight} aria-hidden="true">
+    <svg width={columns.rowWidth} height={rowHeight} aria-hidden="true">
       {row.kind === 'lost' ? (
         <text x="8" y="15">
           {row.label}
@@ -86,12 +87,16 @@ function Picture({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
 function Arrow({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
   const xOf = (key: string) => ((columns.places.get(key) ?? 0) + 0.5) * columns.width;
   const from = xOf(row.from);
-  const name = row.label.length > lettersMax ? `${row.label.slice(0, lettersMax - 1)}…` : row.label;
-  const label = row.copies.length === 0 ? name : `${name} × ${row.copies.length + 1}`;
-  // At the right edge the label is placed on the left.
-  const room = columns.heads.length * columns.width - from;
+  const room = columns.rowWidth - from;
+  const isBeside = row.kind !== 'event' || xOf(row.to) === from;
+  const count = row.copies.length === 0 ? '' : ` × ${row.copies.length + 1}`;
+  const roomMax = isBeside ? Math.max(room, from) - labelGap : columns.rowWidth;
+  const lettersMax = Math.floor(roomMax / letterWidth) - count.length;
+  const label =
+    (row.label.length > lettersMax ? `${row.label.slice(0, lettersMax - 1)}…` : row.label) + count;
   const width = label.length * letterWidth;
-  const side = room < width + 22 && from > width + 22 ? -1 : 1;
+  // At the right edge the label is placed on the left.
+  const side = room < width + labelGap && from > room ? -1 : 1;
   const beside = (distance: number) => (
     <text x={from + side * distance} y="15" class={side < 0 ? 'end' : ''}>
       {label}
@@ -110,7 +115,7 @@ function Arrow({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
       <>
         <path d={`M${from} 6h${side * 16}v10h${side * -12}`} />
         <path class="tip" d={`M${from} 16l${side * 7}-3.500v7z`} />
-        {beside(22)}
+        {beside(labelGap)}
       </>
     );
   }

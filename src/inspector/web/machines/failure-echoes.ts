@@ -13,12 +13,16 @@ export function echoFinder({ isLive, actors }: Timeline): (record: TimelineEntry
   const isUndo = undoFinder();
   /** The names of the app actors whose chart has told of a failed run already. */
   const failedApps = new Set<unknown>();
+  /** In a trace: when the power was last cut, or a node last failed. The crashes of that moment follow from it. */
+  let fatalAt: number | null = null;
   const passesOn = (record: Extract<MachineRecord, { kind: 'event' }>): boolean => {
     if (record.event.type.startsWith('xstate.error.')) {
       heardError.add(record.to);
       return heardError.delete(record.from);
     }
     if (record.event.type === 'run.failed') return failedApps.delete(`app.${record.event.reason}`);
+    if (/^(?:power-cut|failed)(?: |$)/.test(record.event.type)) fatalAt = record.at;
+    if (record.event.type === 'crashed') return record.at === fatalAt;
     // A trace has an `abort` as the line between two nodes, and again where an actor hears it.
     if (!isLive && record.event.type === 'abort') return record.to.includes('/');
     // A peer actor passes on the applier's refusal as an `abort`.
@@ -33,7 +37,8 @@ export function echoFinder({ isLive, actors }: Timeline): (record: TimelineEntry
     } else if (record.kind === 'ended') {
       lastSteps.delete(record.actor);
     } else if (record.kind === 'step') {
-      const wasInTrouble = toneOf(lastSteps.get(record.actor)?.value ?? null) === 'bad';
+      const wasInTrouble =
+        toneOf(lastSteps.get(record.actor)?.value ?? null, actors.get(record.actor)?.machine) === 'bad';
       lastSteps.set(record.actor, record);
       if (causeOf(record) === 'change.failed') failedApps.add(actors.get(record.actor)?.name);
       // A step that throws has no event.

@@ -26,7 +26,7 @@ import {
   wantedActor,
 } from './selection.ts';
 import { SequenceView } from './sequence-view.tsx';
-import { isDropping, openTraceFile, TraceTools, useServedTrace } from './trace-files.tsx';
+import { isDropping, openFirstTrace, openTraceFile, TraceTools } from './trace-files.tsx';
 
 const partTitles: { readonly [name in Part]: string } = {
   events: 'Events',
@@ -40,9 +40,9 @@ const partTitles: { readonly [name in Part]: string } = {
 export function MachinesView() {
   useEffect(() => {
     void loadCharts();
+    void openFirstTrace();
     return about.value?.mode === 'trace' ? undefined : followMachines();
   }, []);
-  useServedTrace();
   const frame = useRef<HTMLDivElement>(null);
   useDrop(frame);
   useEffect(followAddress, []);

@@ -15,8 +15,8 @@ export function rowWords(timeline: Timeline, record: TimelineEntry['record'], la
     }
     case 'step': {
       // The events that move an app, or that lead into trouble, are often folded away.
-      const needsCause =
-        timeline.actors.get(record.actor)?.machine === 'app' || toneOf(record.value) === 'bad';
+      const machine = timeline.actors.get(record.actor)?.machine;
+      const needsCause = machine === 'app' || toneOf(record.value, machine) === 'bad';
       return named(appOf(timeline, record.actor), needsCause ? `${label} (${causeOf(record)})` : label);
     }
     case 'lost':

@@ -42,9 +42,9 @@ export const part = computed((): Part => {
   if (addressed !== 'chart' && addressed !== 'gossip') return addressed;
   return timeline.value.isLive && isGossipActor(wantedActor.value) ? 'gossip' : 'chart';
 });
-/** The id of that actor; null while none has that name. */
+/** The id of the actor that the address stands for; null while there is none. */
 export const selectedActor = signal<string | null>(null);
-/** The machine whose chart is shown without an actor. */
+/** The machine that the address names in place of an actor. */
 export const selectedMachine = computed(() => route.value.options.machine ?? null);
 export const selectedChart = computed(() => {
   const id = selectedActor.value;
@@ -64,6 +64,8 @@ export function addressOfPart(
 
 export function showActor(actor: TimelineActor): void {
   const name = actor.machine === null ? 'details' : 'chart';
+  // Two links to one peer have the same address.
+  selectedActor.value = actor.id;
   location.hash = addressOfPart(name, { actor: addressNameOf(timeline.value, actor) });
 }
 
@@ -79,20 +81,34 @@ function addressNameOf(shown: Timeline, actor: TimelineActor): string {
   return actor.peer === null ? actor.name : `${baseName(actor.name)}.${actor.peer.fingerprint.slice(0, 8)}`;
 }
 
-/** Keeps `selectedActor` at the actor that has the address's name at the cursor, or else at the newest, until the returned function is called. */
+/**
+ * Keeps `selectedActor` at an actor that has the address's name or machine, until the returned function is called. The selected actor
+ * stays while it runs. Then comes another that runs at the cursor, or else the one that ended last.
+ */
 export function followAddress(): () => void {
   return effect(() => {
     const shown = timeline.value;
-    const wanted = wantedActor.value;
-    const isNamed = (actor: TimelineActor) => addressNameOf(shown, actor) === wanted;
+    const name = wantedActor.value;
+    const machine = selectedMachine.value;
+    if (name === null && machine === null) {
+      selectedActor.value = null;
+      return;
+    }
+    const fits = (actor: TimelineActor) =>
+      name === null ? actor.machine === machine : addressNameOf(shown, actor) === name;
     const find = (): void => {
-      const all = [...shown.actors.values()];
-      const named = (shown.isLive ? actorsAtCursor(shown) : all).filter(isNamed);
-      const actor = named.findLast(({ ended }) => ended === null) ?? named.at(-1) ?? all.findLast(isNamed);
+      const all = [...shown.actors.values()].filter(fits);
+      const then =
+        all.length < 2
+          ? all
+          : actorsAtCursor(shown).filter((one) => fits(one) && (shown.isLive || one.value !== null));
+      const running = then.filter(({ ended }) => ended === null);
+      const last = (then.length > 0 ? then : all).toSorted((a, b) => a.lastAt - b.lastAt).at(-1);
+      const actor = running.find(({ id }) => id === selectedActor.peek()) ?? running[0] ?? last;
       selectedActor.value = actor?.id ?? null;
     };
     find();
-    return wanted === null ? undefined : shown.onChange(find);
+    return shown.onChange(find);
   });
 }
 
@@ -146,13 +162,17 @@ export function actorsAtCursor(shown: Timeline): readonly TimelineActor[] {
 }
 
 /** A refused value, a retried run and a failing health check change no state of an app, so the node is asked. It cannot tell for an earlier moment. */
-export function toneOfActor({ name, machine }: TimelineActor, value: StateValue | null): Tone | 'unknown' {
+export function toneOfActor(
+  { name, machine, ended }: TimelineActor,
+  value: StateValue | null,
+): Tone | 'unknown' {
   if (value === notRecorded) return 'unknown';
+  const tone = toneOf(value, machine, ended !== null);
   const app = name.slice('app.'.length);
   const isTroubled = machine === 'app' && timeline.value.isLive && (refusesValue(app) || isFailing(app));
-  if (!isTroubled) return toneOf(value);
+  if (!isTroubled) return tone;
   if (cursor.value === null) return 'bad';
-  return toneOf(value) === 'good' ? 'unknown' : toneOf(value);
+  return tone === 'good' ? 'unknown' : tone;
 }
 
 /** Draws the component again after the timeline or the cursor changed, at most every so many milliseconds. */

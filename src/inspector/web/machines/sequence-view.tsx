@@ -3,6 +3,7 @@
  * back.
  */
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { addressOf } from '../app/route.ts';
 import { members, standing } from '../data/node.ts';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { clockText } from '../parts/time.tsx';
@@ -118,6 +119,7 @@ export function SequenceView() {
             {detailText(picked)}
           </ScrollBox>
         )}
+        {picked !== null && timeline.isPast(picked.n) && hasNoFields(picked) && <NotRecorded />}
       </section>
     </section>
   );
@@ -130,6 +132,20 @@ const nothingYet =
 function detailText({ at, entry: { record } }: Row): string {
   const detail = record.kind === 'event' ? record.event : record;
   return `${clockText(at)}  ${withLabels(JSON.stringify(detail, null, 1))}`;
+}
+
+function hasNoFields({ entry: { record } }: Row): boolean {
+  return record.kind === 'event' && Object.keys(record.event).length === 1;
+}
+
+function NotRecorded() {
+  return (
+    <p>
+      Its fields were not recorded, because this view was not open. The{' '}
+      <a href={addressOf('node', { options: { events: 'all' } })}>events of this node</a> say why a link ended
+      or a change failed.
+    </p>
+  );
 }
 
 function useSize(box: { readonly current: HTMLElement | null }) {

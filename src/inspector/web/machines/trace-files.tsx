@@ -1,6 +1,6 @@
 /** Opening a simulation's trace: a file that is chosen or dropped on the view, or the one the server was started with. */
 import { signal } from '@preact/signals';
-import { useEffect, useRef } from 'preact/hooks';
+import { useRef } from 'preact/hooks';
 import { decodeText } from '../../../text/index.ts';
 import { notify } from '../app/notices.tsx';
 import { charts, loadCharts } from '../data/charts.ts';
@@ -9,24 +9,20 @@ import { about } from '../data/node.ts';
 import { fetchText } from '../data/request.ts';
 import { Icon } from '../parts/icon.tsx';
 import { sentence } from '../parts/sentence.tsx';
+import { forgetTrace, keepTrace, keptTrace } from './kept-trace.ts';
 import { isEvent, lastPublishOf, readTrace, traceBytesMax } from './read-trace.ts';
 import { cursor, lookAt, openTimeline, timeline } from './selection.ts';
 
 /** A dragged file is over the view. */
 export const isDropping = signal(false);
 
-/** Names the open trace in the tab's storage. */
+/** Names the open trace in the tab's storage, which keeps its moment. */
 let shownKey = '';
-/** The name of the open trace's file; null for the trace of the server. */
-let shownFile: string | null = null;
-const fileKey = 'grove-trace-file';
-/** A page cannot read a file again after a reload, and most traces are too large for the tab's storage. */
-const lostFile = signal(sessionStorage.getItem(fileKey));
 addEventListener('pagehide', () => {
-  if (timeline.value.isLive || shownFile === null) sessionStorage.removeItem(fileKey);
-  else sessionStorage.setItem(fileKey, shownFile);
   if (!timeline.value.isLive) sessionStorage.setItem(shownKey, JSON.stringify(cursor.value));
 });
+/** The name of the file that was open before a reload, if the browser has not kept its text. */
+const lostFile = signal<string | null>(null);
 
 export async function openTraceFile(file: File): Promise<void> {
   if (file.size > traceBytesMax) {
@@ -46,44 +42,51 @@ export async function openTraceFile(file: File): Promise<void> {
     notify(`${file.name} could not be read: it is no file, or this browser may not open it.`, 'bad');
     return;
   }
-  await openTrace(text, file.name);
+  await openTrace(text, file.name, true);
 }
 
-async function openTrace(text: string, file: string | null): Promise<void> {
-  const title = file ?? 'trace';
+/** `isNew`: the operator has just chosen this file. Otherwise the page is being loaded. */
+async function openTrace(text: string, title: string, isNew: boolean): Promise<void> {
   await loadCharts();
   const read = readTrace(text, title, charts.value);
   if (read.lines === read.skipped) {
     notify(`${title} is no trace: no line of it has an actor and an event.`, 'bad');
     return;
   }
+  if (isNew) await keepTrace(title, text);
   const first = [...read.timeline.actors.values()].find(({ machine }) => machine !== null);
   const subject =
     read.timeline.entries.find((entry) => isEvent(entry, 'violation')) ?? lastPublishOf(read.timeline);
   const key = `grove-trace ${title} ${text.length}`;
-  const kept = timeline.value.isLive ? sessionStorage.getItem(key) : null;
+  const kept = isNew ? null : sessionStorage.getItem(key);
   const address = location.hash;
-  openTimeline(read.timeline, subject === undefined ? first : undefined);
+  openTimeline(read.timeline, subject === undefined && kept === null ? first : undefined);
   // After a reload the address still names the chart, and the tab has kept the moment.
   if (kept !== null) location.hash = address;
   const moment = kept === null ? subject?.n : (JSON.parse(kept) as number | null);
   if (moment != null) lookAt(moment);
   shownKey = key;
-  shownFile = file;
-  if (file !== null) lostFile.value = null;
+  if (isNew) lostFile.value = null;
   const skipped = read.skipped === 0 ? '' : ` ${read.skipped} lines were not understood.`;
   notify(`${title}: ${read.lines - read.skipped} events of ${read.nodes.length} nodes.${skipped}`);
 }
 
-/** In mode `trace` the server has the trace. */
-export function useServedTrace(): void {
-  useEffect(() => {
-    if (about.value?.mode !== 'trace') return;
-    void fetchText('/api/trace').then((answer) => {
-      if (answer.ok) void openTrace(answer.value, null);
-      else notify(sentence(answer.refusal.message), 'bad');
-    });
-  }, []);
+/** Opens the file that this tab showed before a reload. Without one, it opens the server's trace in mode `trace`. */
+export async function openFirstTrace(): Promise<void> {
+  if (!timeline.value.isLive) return;
+  const kept = await keptTrace();
+  if (kept?.text != null) return openTrace(kept.text, kept.file, false);
+  lostFile.value = kept?.file ?? null;
+  forgetTrace();
+  if (about.value?.mode !== 'trace') return;
+  const answer = await fetchText('/api/trace');
+  if (answer.ok) await openTrace(answer.value, 'trace', false);
+  else notify(sentence(answer.refusal.message), 'bad');
+}
+
+function backToNode(): void {
+  forgetTrace();
+  openTimeline(liveTimeline);
 }
 
 export function TraceTools() {
@@ -98,7 +101,7 @@ export function TraceTools() {
       )}
       <span class="source-name">{shown.isLive ? 'This node, live' : shown.title}</span>
       {!shown.isLive && about.value?.mode === 'node' && (
-        <button type="button" onClick={() => openTimeline(liveTimeline)}>
+        <button type="button" onClick={backToNode}>
           Back to this node
         </button>
       )}

@@ -3,11 +3,13 @@
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { EventRecord } from '../../contract.ts';
+import { route } from '../app/route.ts';
 import { areEventsLoaded, events, followEvents, routineEvents } from '../data/events.ts';
 import { eventWords } from '../data/plain-words.ts';
 import { isFinding, isFound } from '../grove/find.tsx';
 import { actorName } from '../grove/history-words.ts';
 import { Section } from '../parts/section.tsx';
+import { WithCommands } from '../parts/sentence.tsx';
 import { Tick } from '../parts/tick.tsx';
 import { clockText, dateText } from '../parts/time.tsx';
 
@@ -18,6 +20,13 @@ const withRoutine = signal(false);
 
 export function Activity() {
   useEffect(followEvents, []);
+  // The statecharts link here for the reasons that they did not record.
+  const isSought = route.value.options.events === 'all' && areEventsLoaded.value;
+  useEffect(() => {
+    if (!isSought) return;
+    withRoutine.value = true;
+    document.getElementById('activity')?.scrollIntoView();
+  }, [isSought]);
   // Whoever has scrolled down reads on undisturbed: the list stands still until it is back at its head.
   const [heldFrom, holdFrom] = useState<string | null>(null);
   const all = (withRoutine.value ? merged(events.value, routineEvents.value) : events.value).filter((event) =>
@@ -65,7 +74,9 @@ export function Activity() {
               <time dateTime={event.timestamp} title={dateText(event.at)}>
                 {clockText(event.at).slice(0, 8)}
               </time>
-              <span>{eventWords(event)}</span>
+              <span>
+                <WithCommands text={eventWords(event)} />
+              </span>
               {event.actor !== undefined && (
                 <span class="faint" title={`by ${actorName(event.actor)}`}>
                   by {actorName(event.actor)}
