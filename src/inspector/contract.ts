@@ -461,6 +461,8 @@ export type MembersWanted = {
 };
 
 export const findCharactersMax = 100;
+/** Fewer digits of a fingerprint would find members by chance. */
+export const fingerprintDigitsMin = 6;
 
 /** `/page/members`: a part of the members that match, worst first and then in the natural order of their labels. */
 export interface MembersPage {

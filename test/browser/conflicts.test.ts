@@ -3,7 +3,7 @@ import { describe, expect } from 'vitest';
 import type { Daemon } from '../processes/support.ts';
 import { seriousFindings } from './axe.ts';
 import { goTo } from './browser.ts';
-import { button, outcomeOf } from './dialog-parts.ts';
+import { button, outcomeOf, refusal } from './dialog-parts.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
@@ -57,6 +57,35 @@ describe('a colleague’s change', () => {
     );
   });
 
+  it.for([1280, 390])(
+    'is overwritten only by a button of its own, clear of the pointer, on a screen of %i pixels',
+    async (width, { clinics: { leader }, browser }) => {
+      await leader.ask('set', 'motto', 'first');
+      const page = await browser.open(leader, { view: 'params', width });
+      await button(page, 'Change motto').click();
+      await page.getByLabel('Value', { exact: true }).fill('mine');
+      await leader.ask('set', 'motto', 'theirs');
+      await button(page, 'Publish').click();
+      await refusal(page).waitFor();
+      await button(page, 'Publish').click();
+      expect(await outcomeOf(page)).toMatch(/^Another change came first: motto is “theirs” now/);
+      expect(await valueIn(leader, 'motto')).toBe('theirs');
+
+      // The next conflict has its button where the pointer has just pressed this one.
+      await leader.ask('set', 'motto', 'again');
+      const anyway = button(page, 'Publish anyway');
+      const { x = 0, y = 0 } = (await anyway.boundingBox()) ?? {};
+      await page.mouse.click(x + 20, y + 10);
+      await refusal(page).getByText('motto is “again” now').waitFor();
+      const isAtHand = (element: Element, point: { x: number; y: number }) =>
+        [document.activeElement, document.elementFromPoint(point.x, point.y)].includes(element);
+      expect(await anyway.evaluate(isAtHand, { x: x + 20, y: y + 10 })).toBe(false);
+      expect(await valueIn(leader, 'motto')).toBe('again');
+      await anyway.click();
+      await expect.poll(() => valueIn(leader, 'motto')).toBe('mine');
+    },
+  );
+
   it('does not slip into an open revert', async ({ place, browser }) => {
     const [leader] = await growGrove(place, ['clinic-1']);
     for (const value of ['one', 'two']) await leader.ask('set', 'motd', value);
@@ -70,6 +99,8 @@ describe('a colleague’s change', () => {
     expect(await valueIn(leader, 'dns-server')).toBe('10.20.0.53');
     await page.locator('.preview').getByText('dns-server').waitFor();
     await button(page, 'Revert').click();
+    expect(await outcomeOf(page)).toMatch(/^Another change came first/);
+    await button(page, 'Revert anyway').click();
     await expect.poll(() => valueIn(leader, 'motd')).toBe('one');
   });
 });
@@ -89,7 +120,7 @@ it('finds out whether a change was published when its answer is lost', async ({
   await button(page, 'Change banner').click();
   await page.getByLabel('Value', { exact: true }).fill('mine');
   await button(page, 'Publish').click();
-  expect(await outcomeOf(page)).toContain('the node does not answer');
+  expect(await outcomeOf(page)).toContain('The node does not answer');
   reachesNode = true;
   await button(page, 'Publish').click();
   await page.getByRole('dialog').waitFor({ state: 'detached' });

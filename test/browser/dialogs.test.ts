@@ -24,6 +24,38 @@ it('keeps the readers of a secret in its draft', async ({ clinics: { leader }, b
   await page.getByText('It can be read by clinic-1.').waitFor();
 });
 
+it('does not widen the readers of a secret when its name is edited', async ({
+  clinics: { leader },
+  browser,
+}) => {
+  await leader.ask('set', 'safe-code', 'k8Zq2mXw91', '--kind', 'password', '--for', 'clinic-2');
+  const page = await browser.open(leader, { view: 'params' });
+  const name = page.getByLabel('Name', { exact: true });
+  const value = page.getByLabel('Value', { exact: true });
+  const readersAfter = async (published: string) => {
+    await button(page, 'Publish').click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    return page.locator(`[data-param="${published}"] .level-value`).textContent();
+  };
+  await button(page, 'Set a param…').click();
+  await name.fill('safe-code');
+  await value.fill('p4Lr7vNc35');
+  await name.fill('safe-code-2');
+  expect(await readersAfter('safe-code-2')).toMatch(/^secret, for 2 members: /);
+
+  await button(page, 'Set a param…').click();
+  await name.fill('safe-code');
+  await page.getByLabel('clinic-2').uncheck();
+  await name.press('End');
+  await name.pressSequentially('-23');
+  await value.fill('w2Hd9sQe47');
+  expect(await readersAfter('safe-code-23')).toBe('secret, for 1 member: clinic-1');
+
+  await page.getByLabel('Show the values of').fill('NIC-2');
+  const row = page.locator('[data-param="safe-code-23"] .level-who');
+  await expect.poll(() => row.textContent()).toBe('its readersclinic-2 cannot read it');
+});
+
 it.for([
   ['Set a param…', 'Name', 'Value', 'db-url'],
   ['Change several…', 'Name 1', 'Value 1', 'mail-url'],
@@ -49,6 +81,13 @@ it.for([
     const [newest] = (await leader.ask('history', name)) as { changes: { change: string; kind: string }[] }[];
     const set = newest?.changes.filter(({ change }) => change === 'param-set');
     expect(set?.map(({ kind }) => kind)).toEqual(['password', 'password', 'password']);
+    await button(page, `History of ${name}`).click();
+    const lines = page.locator('.param-history .present .changes li');
+    await lines.getByText('a secret').first().waitFor();
+    expect(await lines.allTextContents()).toContain(`${name}https://db.example.org/a→becomesa secret`);
+    expect(await page.locator('.present, .strip').allTextContents()).not.toContainEqual(
+      expect.stringContaining('unset'),
+    );
   },
 );
 
@@ -65,6 +104,8 @@ it('does not rename over a colleague’s rename, and names a revoked member by i
   await leader.ask('grove', 'rename', 'shop-1', 'theirs');
   await button(page, 'Rename').click();
   expect(await outcomeOf(page)).toMatch(/^Another change came first: shop-1 is called theirs now, by /);
+  await page.getByLabel('Label').press('Enter');
+  await button(page, 'Rename anyway').waitFor();
   await page.keyboard.press('Escape');
 
   await page.getByRole('link', { name: 'Params', exact: true }).click();
@@ -93,12 +134,13 @@ it('does not publish over a conflict while Ctrl+Enter is held', async ({ clinics
   expect(await leader.ask('grove', 'param', 'get', 'motd')).toMatchObject({ value: 'theirs' });
 });
 
-it('follows a trial in the dialog Promote, and names no aborted value in a conflict', async ({
+it('follows a trial in the dialogs Promote and Abort, and names no aborted value in a conflict', async ({
   clinics: { leader },
   browser,
 }) => {
   await leader.ask('set', 'banner', 'first');
-  const [editing, promoting] = [
+  const [editing, promoting, aborting] = [
+    await browser.open(leader, { view: 'params' }),
     await browser.open(leader, { view: 'params' }),
     await browser.open(leader, { view: 'params' }),
   ];
@@ -107,11 +149,18 @@ it('follows a trial in the dialog Promote, and names no aborted value in a confl
   await leader.ask('set', 'banner', 'theirs');
   await leader.ask('set', 'banner', 'tried', '--try-on', 'clinic-2', '--accept', 'untried');
   await button(promoting, 'Promote…').click();
+  await button(aborting, 'Widen…').click();
+  await aborting.getByLabel('Wave', { exact: true }).fill('clinic-2');
+  await button(aborting, 'Widen').click();
+  expect(await outcomeOf(aborting)).toBe('Nothing was published: the trial has those members already.');
+  await aborting.locator('[data-trial]').getByRole('button', { name: 'Abort…' }).click();
   await leader.ask('trial', 'abort');
   await button(editing, 'Publish').click();
   expect(await outcomeOf(editing)).toMatch(/^Another change came first: banner is “theirs” now, by \S+ What/);
-  await promoting.getByRole('dialog').getByText('The trial has ended').waitFor();
-  expect(await promoting.locator('dialog [type="submit"]').isDisabled()).toBe(true);
+  for (const page of [promoting, aborting]) {
+    await page.getByRole('dialog').getByText('The trial has ended').waitFor();
+    expect(await page.locator('dialog [type="submit"]').isDisabled()).toBe(true);
+  }
 });
 
 it('offers a key with the role publish no Undo of a change of groups', async ({ place, browser }) => {
@@ -127,4 +176,74 @@ it('offers a key with the role publish no Undo of a change of groups', async ({ 
   await node.ask('group', 'add', 'north', 'office');
   await strip.getByText('group north changed').waitFor();
   expect(await strip.getByRole('button', { name: 'Undo' }).count()).toBe(0);
+});
+
+it('follows the grove with ticked members, and does not invite a revoked one by showing its invite', async ({
+  place,
+  browser,
+}) => {
+  const [leader] = await growGrove(place, ['office']);
+  for (const shop of [1, 2, 3]) await leader.ask('grove', 'invite', `a${shop}`.repeat(32), `shop-${shop}`);
+  const page = await browser.open(leader, { view: 'members' });
+  for (const label of ['shop-1', 'shop-2']) await page.getByLabel(`Select ${label}`).check();
+  await leader.ask('grove', 'revoke', 'shop-1');
+  await page.getByText('1 selected').waitFor();
+  await button(page, 'Change groups…').click();
+  await leader.ask('group', 'add', 'north', 'shop-2');
+  await page.getByLabel('Remove from a group').check();
+  await button(page, 'Remove from the group').click();
+  expect(await outcomeOf(page)).toMatch(/^shop-2 removed from north/);
+
+  await button(page, 'More about shop-3').click();
+  await page.route('**/api/request', async (route) => {
+    await leader.ask('grove', 'revoke', 'shop-3');
+    await route.continue();
+  });
+  await button(page, 'Show the invite of shop-3').click();
+  expect(await refusal(page).textContent()).toBe('shop-3 was revoked, and is no member any more.');
+  expect(await leader.ask('grove', 'status')).toMatchObject({ members_count: 2 });
+});
+
+it('links a member to its values, and finds members by a part of their names', async ({
+  clinics: { leader },
+  browser,
+}) => {
+  await leader.ask('set', 'till-number', '7', '--on', 'clinic-2');
+  const page = await browser.open(leader, { view: 'members' });
+  await button(page, 'More about clinic-2').click();
+  await page.getByRole('link', { name: 'Show the values of clinic-2' }).click();
+  const field = page.getByLabel('Show the values of');
+  await expect.poll(() => field.inputValue()).toBe('clinic-2');
+  await page.locator('[data-param="till-number"]').waitFor();
+  for (const [text, answer] of [
+    ['Clínic', '2 members and groups match: clinic-1, clinic-2'],
+    ['nowhere', 'No member or group matches.'],
+  ] as const) {
+    await field.fill(text);
+    await field.press('Enter');
+    await page.getByText(answer).waitFor();
+  }
+});
+
+it('takes back the warning of a cancelled recovery key when the next key is created', async ({
+  place,
+  browser,
+}) => {
+  const [leader] = await growGrove(place, ['office']);
+  const page = await browser.open(leader, { view: 'node' });
+  const saveKey = async () => {
+    await page
+      .getByRole('button', { name: /recovery key…$/ })
+      .first()
+      .click();
+    await button(page, 'Save the key as a file').click();
+  };
+  await saveKey();
+  await button(page, 'Cancel').click();
+  await page.getByText('Delete the file that was saved').waitFor();
+  await saveKey();
+  await page.getByLabel('The key is kept on no machine').check();
+  await button(page, 'Create the recovery key').click();
+  await page.getByText('The grove has a recovery key, as of').waitFor();
+  expect(await page.locator('.notice').count()).toBe(1);
 });

@@ -174,7 +174,7 @@ describe('a dialog', () => {
     await expect.poll(() => page.getByLabel('Value', { exact: true }).inputValue()).toBe(lines);
     await page.getByRole('button', { name: 'Publish' }).click();
     await page.getByRole('alert').getByText('resolvers is “from elsewhere” now').waitFor();
-    await page.getByRole('button', { name: 'Publish' }).click();
+    await page.getByRole('button', { name: 'Publish anyway' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(await valuesOf(leader)).toMatchObject({ resolvers: lines });
     browser.forget(/401/);
@@ -200,7 +200,7 @@ describe('a dialog', () => {
     await page.getByRole('button', { name: 'Publish' }).click();
     await page.getByRole('alert').getByText('greeting is “from elsewhere” now').waitFor();
     expect(await valuesOf(leader)).toMatchObject({ greeting: 'from elsewhere' });
-    await page.getByRole('button', { name: 'Publish' }).click();
+    await page.getByRole('button', { name: 'Publish anyway' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(await valuesOf(leader)).toMatchObject({ greeting: 'ata mārie' });
   });

@@ -118,6 +118,8 @@ it('tells deploys, rollbacks and trials apart in the newest versions', async ({ 
   await says('Trial started; till tried: New');
   await leader.ask('trial', 'promote', '--accept=not-passed');
   await says('Trial promoted; till deployed: New');
+  await leader.ask('restart', 'till', '--on', 'site-1');
+  await says('Restart of till on site-1');
   await leader.ask('set', 'app-till', '', '--on', 'site-1', '--accept=holding');
   await says('till turned off');
   await leader.ask('unset', 'app-till', '--on', 'site-1', '--accept=holding');

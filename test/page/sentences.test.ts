@@ -1,13 +1,16 @@
 /** The node's messages on the page: names keep their case and their backticks. */
 import { describe, expect, it } from 'vitest';
-import { withControls } from '../../src/inspector/web/parts/control-words.ts';
+import { withControls, withViews } from '../../src/inspector/web/parts/control-words.ts';
 import { sentence, splitCommands } from '../../src/inspector/web/parts/sentence.tsx';
 
 describe('a message of the node', () => {
   it.each([
     ['It is off.', 'It is off.'],
     ['db-password would be a secret', 'db-password would be a secret.'],
-  ])('keeps its case, and ends with one full stop: %s', (text, shown) => {
+    ['no trial is running', 'No trial is running.'],
+    ['version 7 is not kept', 'Version 7 is not kept.'],
+    ['version is unset', 'version is unset.'],
+  ])('begins with a capital or a name, and ends with one full stop: %s', (text, shown) => {
     expect(sentence(text)).toBe(shown);
   });
 
@@ -19,6 +22,20 @@ describe('a message of the node', () => {
     ['args is “-v --on” now: see `params --on MEMBER`', 'args is “-v --on” now: see `params --on MEMBER`'],
   ])('names a control in place of an option in a dialog: %s', (text, shown) => {
     expect(withControls(text)).toBe(shown);
+  });
+
+  it('names a view in place of a command that lists the same', () => {
+    expect(withViews('no such group: see `group list` and `members`')).toBe('no such group: see “Members”');
+  });
+
+  it('shows the fields of a definition without backticks', () => {
+    expect(splitCommands('`prepare` needs `user: root`')).toEqual([
+      '',
+      'prepare',
+      ' needs ',
+      'user: root',
+      '',
+    ]);
   });
 
   it('has commands only where a backtick begins one', () => {

@@ -6,6 +6,7 @@ import { foldForSearch, naturalOrder } from '../../text/index.ts';
 import {
   categoryWords,
   findCharactersMax,
+  fingerprintDigitsMin,
   type MemberRow,
   type MembersPage,
   statusCategories,
@@ -66,9 +67,6 @@ export function createMembersPage(served: DeployNode): (rollout: Rollout, wanted
 function counted(names: readonly string[]): MembersPage['groups'] {
   return [...countEach(names)].sort(([left], [right]) => naturalOrder(left, right));
 }
-
-/** Fewer digits would find members by chance. */
-const fingerprintDigitsMin = 6;
 
 function matcherOf({ find, group, program }: Wanted): (member: MemberStatus) => boolean {
   const words = foldForSearch(find).split(/\s+/).filter(Boolean);

@@ -4,7 +4,7 @@ import type { OperatorRefusal } from '../../contract.ts';
 import { feedState, reopenFeed } from '../data/feed.ts';
 import { loadAbout } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
-import { Sentence, sentence } from '../parts/sentence.tsx';
+import { Sentence } from '../parts/sentence.tsx';
 
 export function Blocked({ refusal }: { readonly refusal: OperatorRefusal | null }) {
   if (refusal === null) return <p class="starting">Asking the node…</p>;
@@ -21,7 +21,9 @@ export function Blocked({ refusal }: { readonly refusal: OperatorRefusal | null 
   return (
     <main class="blocked">
       <h1>{isSession ? 'This page has no session' : 'The node does not answer'}</h1>
-      <p>{sentence(refusal.message)}</p>
+      <p>
+        <Sentence text={refusal.message} />
+      </p>
       {isSession ? (
         <SignIn />
       ) : (

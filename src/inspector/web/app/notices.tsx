@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useHeight } from '../parts/height.ts';
 import { Icon } from '../parts/icon.tsx';
-import { Sentence, WithCommands } from '../parts/sentence.tsx';
+import { opened, Sentence, WithCommands } from '../parts/sentence.tsx';
 
 /** A remark below a result. `isWarning`: it asks for the operator's action. */
 export interface Note {
@@ -26,7 +26,8 @@ const stayingMax = 100;
 const notices = signal<readonly Notice[]>([]);
 let last = 0;
 
-export function notify(text: string, tone: Notice['tone'] = 'done', notes: readonly Note[] = []): void {
+/** Returns the id with which `dismiss` takes the message back. */
+export function notify(text: string, tone: Notice['tone'] = 'done', notes: readonly Note[] = []): number {
   last += 1;
   const id = last;
   const all = [...notices.value, { id, text, tone, notes }];
@@ -41,6 +42,7 @@ export function notify(text: string, tone: Notice['tone'] = 'done', notes: reado
     },
     Math.max(shownMsMin, text.length * shownMsPerCharacter),
   );
+  return id;
 }
 
 /** Puts the notes below the result of which `tell` notifies. */
@@ -54,7 +56,7 @@ export function withNotes(notes: readonly Note[], tell: () => void): void {
   );
 }
 
-function dismiss(id: number): void {
+export function dismiss(id: number): void {
   notices.value = notices.value.filter((notice) => notice.id !== id);
 }
 
@@ -67,7 +69,7 @@ export function Notices() {
           <Icon name={tone === 'done' ? 'check' : 'warning'} />
           <div>
             <p>
-              <WithCommands text={text} />
+              <WithCommands text={opened(text)} />
             </p>
             {notes.map((note) => (
               <p key={note.text} class={note.isWarning ? 'notice-note urgent' : 'notice-note'}>

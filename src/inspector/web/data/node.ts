@@ -109,6 +109,13 @@ export function formerLabelOf(fingerprint: string): string | null {
   return labels.value.has(fingerprint) ? null : (former?.label ?? null);
 }
 
+/** Those of these members that the grove still has, under their present labels. All of them until the members are loaded. */
+export function stillMembers(earlier: readonly Member[]): readonly Member[] {
+  if (earlier.length === 0 || membersQuery.value.value === null) return earlier;
+  const wanted = new Set(earlier.map(({ fingerprint }) => fingerprint));
+  return members.value.filter(({ fingerprint }) => wanted.has(fingerprint));
+}
+
 const labels = computed(() => new Map(members.value.map(({ fingerprint, label }) => [fingerprint, label])));
 
 /** The node's label, or the first 8 characters of its fingerprint. */

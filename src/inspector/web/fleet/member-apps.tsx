@@ -7,6 +7,7 @@ import { query } from '../data/query.ts';
 import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
+import { opened, WithCommands } from '../parts/sentence.tsx';
 import { momentText } from '../parts/time.tsx';
 import { AppLine, AppsTable } from './app-line.tsx';
 
@@ -35,7 +36,11 @@ export function MemberApps({
                   ))}
                 </AppsTable>
               )}
-              {apps_gap !== null && <p class="faint">{apps_gap.text}</p>}
+              {apps_gap !== null && (
+                <p class="faint">
+                  <WithCommands text={opened(apps_gap.text)} />
+                </p>
+              )}
             </>
           )}
         </Loaded>

@@ -9,7 +9,7 @@ import { GoingBack } from '../history/going-back.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Loaded } from '../parts/loaded.tsx';
-import { sentence } from '../parts/sentence.tsx';
+import { Sentence } from '../parts/sentence.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
 type Opened = Extract<OpenDialog, { kind: 'rollback' }>;
@@ -74,7 +74,7 @@ function RollbackForm({ app, releases, advised }: Releases & Pick<Opened, 'advis
           )}
           {preview?.passed_over?.map(({ release, text }) => (
             <p key={release.digest} class="note">
-              {sentence(text)}
+              <Sentence text={text} />
             </p>
           ))}
         </>

@@ -5,6 +5,7 @@ import type { MemberName, ResultOf } from '../../contract.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
+import { Sentence } from '../parts/sentence.tsx';
 
 interface SiteProps {
   readonly app: string;
@@ -43,7 +44,11 @@ export function DiagnoseDialog({ app, member }: SiteProps) {
           The member runs the <code>diagnose</code> command of the app's definition. The output is gone when
           you close this dialog.
         </p>
-        {diagnosis?.failure != null && <p class="note">{diagnosis.failure}</p>}
+        {diagnosis?.failure != null && (
+          <p class="note">
+            <Sentence text={diagnosis.failure} />
+          </p>
+        )}
         {diagnosis?.is_cut && (
           <p class="note">
             These are the last 16 KiB of the output. Errors displace stack frames and repeated lines.

@@ -9,7 +9,7 @@ import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
 import { can, canUndo, isHandedOver, standing } from '../data/node.ts';
 import { Opens } from '../parts/opens.tsx';
-import { sentence, WithCommands } from '../parts/sentence.tsx';
+import { opened, WithCommands, withFullStop } from '../parts/sentence.tsx';
 import { type OpenDialog, revertTarget, revertTitle } from './dialog-state.ts';
 
 type Control =
@@ -177,7 +177,8 @@ interface AdviceProps {
   readonly member?: About;
 }
 
-export function Advice({ text, actions = [], member }: AdviceProps) {
+export function Advice({ text: given, actions = [], member }: AdviceProps) {
+  const text = opened(given);
   const inline: JSX.Element[] = [];
   const appended: JSX.Element[] = [];
   let shownUpTo = 0;
@@ -200,7 +201,7 @@ export function Advice({ text, actions = [], member }: AdviceProps) {
   return (
     <>
       {inline}
-      {shownUpTo < text.length && <WithCommands text={sentence(text.slice(shownUpTo))} />}
+      {shownUpTo < text.length && <WithCommands text={withFullStop(text.slice(shownUpTo))} />}
       {appended}
     </>
   );

@@ -16,15 +16,8 @@ const shownCharactersMax = 80;
 const namedMax = 20;
 
 /** `places`: the values that a change is about. Without any, the node itself judges whether the change still fits. */
-export function useBasis(
-  places: readonly Place[] | null = null,
-  decided: Signal<number> = decidedOn,
-): { readonly basis: Basis; readonly cameFirst: (current: number) => void } {
-  const changed = (since: Since) => (places === null ? null : changesOf(places, since));
-  const cameFirst = (current: number) => {
-    decided.value = current;
-  };
-  return { basis: { seq: decided.value, changed }, cameFirst };
+export function basisOf(places: readonly Place[] | null = null, decided: Signal<number> = decidedOn): Basis {
+  return { seq: decided.value, changed: (since) => (places === null ? null : changesOf(places, since)) };
 }
 
 export function placesIn(changes: readonly HistoryChange[]): readonly Place[] {

@@ -5,13 +5,13 @@ import { notify } from '../app/notices.tsx';
 import type { Basis } from '../data/changes.ts';
 import { ActionForm, type ActionFormProps } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { useBasis } from './basis.ts';
+import { basisOf } from './basis.ts';
 import { closeDialog } from './dialog-state.ts';
 
 /** A dialog whose request publishes nothing does not use `seq`. */
 type Changed = ResultOf<'/grove/hand-over'>;
 
-interface ChangeDialogProps<Name extends MethodName>
+export interface ChangeDialogProps<Name extends MethodName>
   extends Pick<ActionFormProps<Name>, 'method' | 'submit' | 'dangerous' | 'disabled' | 'children'> {
   readonly title: string;
   readonly params?: () => RequestOf<Name>;
@@ -33,12 +33,12 @@ export function ChangeDialog<Name extends MethodName>({
   changed,
   ...props
 }: ChangeDialogProps<Name>) {
-  const { basis, cameFirst } = useBasis();
+  const basis = basisOf();
   return (
     <Dialog title={title}>
       <ActionForm
         {...props}
-        {...(expects && { basis: { ...basis, changed: changed ?? basis.changed }, cameFirst })}
+        {...(expects && { basis: { ...basis, changed: changed ?? basis.changed } })}
         params={props.params ?? (() => ({}) as RequestOf<Name>)}
         cancel={closeDialog}
         done={(result) => {

@@ -2,7 +2,7 @@
 
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { Json, MemberRow, MethodName } from '../../contract.ts';
+import type { Json, MethodName } from '../../contract.ts';
 import { type Member, status } from '../data/node.ts';
 
 /** The dialogs of `dialogs-succession.tsx`. */
@@ -35,7 +35,7 @@ export type OpenDialog =
       readonly advised?: { readonly on: string | undefined } | undefined;
     }
   | ({ readonly kind: 'revert' } & RevertTarget)
-  | { readonly kind: 'groups'; readonly members: readonly MemberRow[]; readonly done?: () => void }
+  | { readonly kind: 'groups'; readonly members: readonly Member[]; readonly done?: () => void }
   /** One request, after a question. */
   | {
       readonly kind: 'confirm';

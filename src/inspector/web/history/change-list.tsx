@@ -2,9 +2,10 @@
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
 import { withoutHashes } from '../../../deploy/rules.ts';
-import { comparedValue, getOrInsert } from '../../../protocol/index.ts';
+import { comparedValue, getOrInsert, groupedBy } from '../../../protocol/index.ts';
 import type { HistoryChange, ResultOf } from '../../contract.ts';
 import { ReleaseTitle } from '../fleet/releases.tsx';
+import { levelKey } from '../params/values.ts';
 import { Difference } from '../parts/difference.tsx';
 import { LongText } from '../parts/long-text.tsx';
 
@@ -25,9 +26,10 @@ const labelsShown = 12;
 
 export function ChangeList({ changes, more = [], isTrial = false }: ChangeListProps) {
   const [isWhole, showWhole] = useState(false);
-  const params = changes.filter((change) => 'name' in change);
+  const lines = changes.filter((change) => 'name' in change);
+  const params = withSealingsJoined(lines);
   const sentences = [...more, ...sentencesOf(changes, isWhole ? Number.POSITIVE_INFINITY : labelsShown)];
-  const isLong = params.length > linesShown || changes.length - params.length > labelsShown;
+  const isLong = params.length > linesShown || changes.length - lines.length > labelsShown;
   if (params.length + sentences.length === 0) return null;
   return (
     <ul class="changes">
@@ -46,6 +48,17 @@ export function ChangeList({ changes, more = [], isTrial = false }: ChangeListPr
       )}
     </ul>
   );
+}
+
+/** The node lists a plain value that becomes a secret as an unset and a set. The page shows one change. */
+function withSealingsJoined(lines: readonly ParamChange[]): readonly ParamChange[] {
+  const placeOf = (line: ParamChange) => `${line.name} ${line.tried} ${levelKey(line)}`;
+  const places = groupedBy(lines, placeOf);
+  return [...places.values()].flatMap((same) => {
+    const plain = same.find(({ change, old_value }) => change === 'param-unset' && old_value !== null);
+    const secret = same.find(({ change, new_value }) => change === 'param-set' && new_value === null);
+    return plain && secret ? { ...secret, old_value: plain.old_value } : same;
+  });
 }
 
 function ParamLine({ change, isTried }: { readonly change: ParamChange; readonly isTried: boolean }) {

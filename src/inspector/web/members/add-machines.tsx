@@ -18,7 +18,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
-import { sentence } from '../parts/sentence.tsx';
+import { Sentence, sentence } from '../parts/sentence.tsx';
 import { momentText } from '../parts/time.tsx';
 import { GroupField } from './group-field.tsx';
 import { Arrivals, tokensQuery } from './tokens.tsx';
@@ -156,10 +156,14 @@ function Paste({ created }: { readonly created: Created }) {
       </div>
       {created.notes?.map((note) => (
         <p key={note} class="warning">
-          {sentence(note)}
+          <Sentence text={note} />
         </p>
       ))}
-      {unreachable !== undefined && <p class="warning">{sentence(unreachable.message)}</p>}
+      {unreachable !== undefined && (
+        <p class="warning">
+          <Sentence text={unreachable.message} />
+        </p>
+      )}
       <Loaded of={tokensQuery} what="the arrivals">
         {(tokens) => {
           const token = tokens.find(({ id }) => id === created.id);

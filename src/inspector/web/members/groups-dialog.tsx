@@ -1,27 +1,36 @@
 /** Adds members to a group or takes them out of one, in one version. */
 import { useState } from 'preact/hooks';
 import { plainLabel } from '../../../text/index.ts';
-import type { MemberRow } from '../../contract.ts';
+import { type Member, stillMembers } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
+import { type Group, groupsQuery } from '../params/values.ts';
 import { Field } from '../parts/field.tsx';
 import { GroupField } from './group-field.tsx';
 
 interface GroupsDialogProps {
-  readonly members: readonly MemberRow[];
+  readonly members: readonly Member[];
   readonly done?: (() => void) | undefined;
 }
 
-export function GroupsDialog({ members, done }: GroupsDialogProps) {
-  const present = [...new Set(members.flatMap(({ groups }) => groups))];
+export function GroupsDialog({ members: opened, done }: GroupsDialogProps) {
+  const members = stillMembers(opened);
+  const keys = new Set(members.map(({ fingerprint }) => fingerprint));
+  const chosenIn = (group?: Group) => group?.members.filter(({ fingerprint }) => keys.has(fingerprint)) ?? [];
+  const groups = (groupsQuery.value.value ?? []).filter((group) => chosenIn(group).length > 0);
+  const present = groups.map(({ name }) => name);
   const [adds, setAdds] = useState(true);
   const [joined, setJoined] = useState('');
-  const [left, setLeft] = useState(present[0] ?? '');
+  const [left, setLeft] = useState('');
   const group = adds ? plainLabel(joined) : left;
-  const concerned = adds ? members : members.filter(({ groups }) => groups.includes(left));
-  const who = (list: readonly MemberRow[]) => (list.length === 1 ? list[0]?.label : `${list.length} members`);
+  const concerned = adds ? members : chosenIn(groups.find(({ name }) => name === left));
+  const who = (list: readonly Member[]) => (list.length === 1 ? list[0]?.label : `${list.length} members`);
+  function chooseWay(isAdding: boolean): void {
+    setAdds(isAdding);
+    setLeft(present[0] ?? '');
+  }
   const way = (value: boolean, text: string) => (
     <label class="tick">
-      <input type="radio" name="way" checked={adds === value} onChange={() => setAdds(value)} />
+      <input type="radio" name="way" checked={adds === value} onChange={() => chooseWay(value)} />
       <span>{text}</span>
     </label>
   );
@@ -31,6 +40,7 @@ export function GroupsDialog({ members, done }: GroupsDialogProps) {
       method={adds ? '/grove/groups/add' : '/grove/groups/remove'}
       params={() => ({ group, members: concerned.map(({ fingerprint }) => fingerprint) })}
       submit={adds ? 'Add to the group' : 'Remove from the group'}
+      disabled={concerned.length === 0}
       said={(seq, { changes }) => {
         const moved = concerned.filter(({ fingerprint }) =>
           changes.some((change) => 'fingerprint' in change && change.fingerprint === fingerprint),
@@ -41,7 +51,7 @@ export function GroupsDialog({ members, done }: GroupsDialogProps) {
       }}
       done={done}
     >
-      {present.length > 0 && (
+      {(present.length > 0 || !adds) && (
         <fieldset class="ways" aria-label="What to change">
           {way(true, 'Add to a group')}
           {way(false, 'Remove from a group')}
@@ -55,7 +65,13 @@ export function GroupsDialog({ members, done }: GroupsDialogProps) {
           required
         />
       ) : (
-        <Field label="Group" kind="choice" choices={present} value={left} change={setLeft} />
+        <Field
+          label="Group"
+          kind="choice"
+          choices={[...new Set([...present, left])]}
+          value={left}
+          change={setLeft}
+        />
       )}
       <p class="note">
         {adds

@@ -6,7 +6,7 @@ import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { Member } from '../data/node.ts';
 import { request } from '../data/request.ts';
-import { useBasis } from '../grove/basis.ts';
+import { basisOf } from '../grove/basis.ts';
 import { ActionForm, Refusal } from '../parts/action-form.tsx';
 import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -23,7 +23,6 @@ export function InviteDialog() {
   const draft = useDraft('invite', nothing);
   const { fingerprint, label } = draft.typed;
   const [invited, setInvited] = useState<Invited | null>(null);
-  const about = useBasis();
   const replacement = useReplacement(fingerprint, label);
   if (invited !== null) return <Invitation label={label} invited={invited} />;
   return (
@@ -31,7 +30,7 @@ export function InviteDialog() {
       <ActionForm
         method="/grove/invite"
         params={() => ({ fingerprint: fingerprint.trim(), label: label.trim(), ...replacement.params })}
-        {...about}
+        basis={basisOf()}
         submit="Invite"
         cancel={draft.close}
         done={(answer) => {
@@ -65,9 +64,13 @@ export function InvitationDialog({ member }: { readonly member: Member }) {
   const [invited, setInvited] = useState<Invited | null>(null);
   const [refusal, setRefusal] = useState<OperatorRefusal | null>(null);
   useEffect(() => {
-    void request('/grove/invite', { fingerprint, label }).then((answer) => {
-      if (answer.ok) setInvited(answer.value);
-      else setRefusal(answer.refusal);
+    // For a key that is no member any more, this method would publish a new invite. Expecting a version that is long gone prevents that.
+    void request('/grove/invite', { fingerprint, expect_seq: 1 }).then((answer) => {
+      if (answer.ok) return setInvited(answer.value);
+      const { current_seq, field } = answer.refusal.details ?? {};
+      const isRevoked = current_seq !== undefined || field === 'label';
+      const message = isRevoked ? `${label} was revoked, and is no member any more` : answer.refusal.message;
+      setRefusal({ code: answer.refusal.code, message });
     });
   }, [fingerprint, label]);
   if (invited !== null) return <Invitation label={label} invited={invited} />;

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import type { MemberRow } from '../../contract.ts';
-import { route } from '../app/route.ts';
+import { addressOf, route } from '../app/route.ts';
 import { isStandby } from '../data/node.ts';
 import { categoryTones } from '../data/verdict.ts';
 import { MemberApps } from '../fleet/member-apps.tsx';
@@ -12,7 +12,7 @@ import { ShortHex } from '../parts/copy.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Opens } from '../parts/opens.tsx';
-import { capitalised } from '../parts/sentence.tsx';
+import { capitalised, opened, WithCommands } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 import { type Chosen, withChoice } from './selection.tsx';
 
@@ -97,7 +97,9 @@ function Details({ member, status }: MemberProps) {
     <div class="unfolded">
       <dl class="details">
         {reason !== null && reason !== text && !explained.has(member.stand) && (
-          <Fact name="Why">{reason}</Fact>
+          <Fact name="Why">
+            <WithCommands text={opened(reason)} />
+          </Fact>
         )}
         {next !== null && (
           <Fact name="What to do">
@@ -108,6 +110,13 @@ function Details({ member, status }: MemberProps) {
         <Fact name="Has">
           {seq === null ? <span class="faint">no version that this node knows of</span> : `version ${seq}`}
         </Fact>
+        {member.stand !== 'revoked' && (
+          <Fact name="Values">
+            <a href={addressOf('params', { options: { on: fingerprint } })}>
+              Show the values of <bdi>{label}</bdi>
+            </a>
+          </Fact>
+        )}
         <Fact name="Last heard">
           {fingerprint === status.own_fp ? (
             'now'

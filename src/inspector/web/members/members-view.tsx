@@ -4,7 +4,7 @@ import '../styles/members.css';
 import { useState } from 'preact/hooks';
 import { type MembersPage, type MembersWanted, statusCategories } from '../../contract.ts';
 import { route, setOptions } from '../app/route.ts';
-import { membersPageQuery } from '../data/node.ts';
+import { membersPageQuery, stillMembers } from '../data/node.ts';
 import { categoryTones, countWords } from '../data/verdict.ts';
 import { Find, findText } from '../grove/find.tsx';
 import { LeaderOnly, leads, type StatusInGrove } from '../grove/leader-only.tsx';
@@ -127,7 +127,10 @@ interface ListProps {
 }
 
 function List({ page, filter, status }: ListProps) {
-  const [chosen, choose] = useState<Chosen>(new Map());
+  const [ticked, choose] = useState<Chosen>(new Map());
+  const chosen = new Map(stillMembers([...ticked.values()]).map((member) => [member.fingerprint, member]));
+  // A revoked member that is invited again is not ticked.
+  if (chosen.size < ticked.size) choose(chosen);
   const mayChoose = leads(status, '/grove/groups/add');
   return (
     <div class={`card member-list ${mayChoose ? 'choosing' : ''}`}>

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { recoveryKeyFileText, signerOfSeed } from '../../../protocol/index.ts';
 import type { PeerStatus, ResultOf } from '../../contract.ts';
-import { notify } from '../app/notices.tsx';
+import { dismiss, notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';
 import { isStandby, type Member, nameOf, status, succession } from '../data/node.ts';
 import { query } from '../data/query.ts';
@@ -326,14 +326,20 @@ function RecoveryKeyDialog() {
   return seed === null ? null : <SaveKeyDialog seed={seed} isNew={isNew} />;
 }
 
+/** The message that the last dialog left when it was cancelled. It is untrue once the grove has a key. */
+let noKeyNotice = 0;
+
 function SaveKeyDialog({ seed, isNew }: { readonly seed: string; readonly isNew: boolean }) {
   const [isSaved, setSaved] = useState(false);
   const [isKept, setKept] = useState(false);
   const leftOver = useRef(false);
   useEffect(
     () => () => {
-      if (leftOver.current)
-        notify('The grove has no recovery key. Delete the file that was saved: it opens nothing.');
+      if (!leftOver.current) return;
+      dismiss(noKeyNotice);
+      noKeyNotice = notify(
+        'The grove has no recovery key. Delete the file that was saved: it opens nothing.',
+      );
     },
     [],
   );
@@ -387,6 +393,7 @@ function SaveKeyDialog({ seed, isNew }: { readonly seed: string; readonly isNew:
         return { recovery_key: signerOfSeed(seed).publicKey };
       }}
       submit="Create the recovery key"
+      done={() => dismiss(noKeyNotice)}
       disabled={!isSaved || !isKept}
       said={(seq) =>
         `The grove has a recovery key, as of version ${seq}. Keep it off the machines of the grove.`

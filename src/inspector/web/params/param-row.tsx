@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { listedValue } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf } from '../app/route.ts';
+import type { Member } from '../data/node.ts';
 import { isFound } from '../grove/find.tsx';
 import { isolated } from '../history/change-list.tsx';
 import { ParamHistory } from '../history/timeline.tsx';
@@ -17,12 +18,14 @@ import { forLevel, levelKey, membersText, type Value, valuesNamed } from './valu
 interface ParamRowProps {
   readonly name: string;
   readonly values: readonly Value[];
+  /** The member whose values are listed. */
+  readonly holder: Member | undefined;
   readonly canChange: boolean;
 }
 
 const levelsShown = 5;
 
-export function ParamRow({ name, values, canChange }: ParamRowProps) {
+export function ParamRow({ name, values, holder, canChange }: ParamRowProps) {
   const [isOpen, open] = useState(false);
   const [isWhole, showWhole] = useState(false);
   const found = values.filter(({ value, group, member }) =>
@@ -52,6 +55,7 @@ export function ParamRow({ name, values, canChange }: ParamRowProps) {
             <LevelRow
               key={`${value.tried} ${levelKey(value)}`}
               value={value}
+              holder={holder}
               isOnly={valuesNamed(name).length === 1}
               canChange={canChange && !isUnderTrial}
             />
@@ -76,15 +80,18 @@ function rankOf({ tried, group, member }: Value): number {
   return tried === true ? 1 : group !== undefined ? 2 : 3;
 }
 
-interface LevelRowProps {
+interface LevelRowProps extends Pick<ParamRowProps, 'holder'> {
   readonly value: Value;
   readonly isOnly: boolean;
   readonly canChange: boolean;
 }
 
-function LevelRow({ value, isOnly, canChange }: LevelRowProps) {
+function LevelRow({ value, holder, isOnly, canChange }: LevelRowProps) {
   const { name, group, member, members_count, readers, reader_labels, for_all } = value;
   const what = `${name}${forLevel(value)}`;
+  const isOfGrove = levelKey(value) === '' && value.tried !== true;
+  const isRestricted = isOfGrove && for_all === false;
+  const isWithheld = for_all === false && holder !== undefined && !readers?.includes(holder.fingerprint);
   return (
     <li class={value.tried === true ? 'tried' : ''} data-level={group ?? member?.label ?? ''}>
       <span class="level-value">
@@ -114,12 +121,15 @@ function LevelRow({ value, isOnly, canChange }: LevelRowProps) {
             <bdi>{member.label}</bdi>
           </a>
         )}
-        {levelKey(value) === '' && value.tried !== true && (
-          <span>{isOnly ? 'everybody' : 'everybody else'}</span>
-        )}
+        {isOfGrove && <span>{isRestricted ? 'its readers' : isOnly ? 'everybody' : 'everybody else'}</span>}
         <span class="faint">
-          {member !== undefined ? 'own value' : members_count === undefined ? '' : membersText(members_count)}
+          {member !== undefined
+            ? 'own value'
+            : members_count === undefined || isRestricted
+              ? ''
+              : membersText(members_count)}
         </span>
+        {isWithheld && <span class="faint">{isolated(holder.label)} cannot read it</span>}
       </span>
       {canChange && (
         <span class="level-actions">

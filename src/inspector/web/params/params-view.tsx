@@ -1,6 +1,7 @@
 /** The view of the grove's params: which members have which value, and why. */
 import { Opens } from '../parts/opens.tsx';
 import '../styles/params.css';
+import { Fragment } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 import { groupedBy } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
@@ -17,9 +18,18 @@ import { ApplyFileDialog, exportParams } from './params-file.tsx';
 import { SetDialog } from './set-dialog.tsx';
 import { SeveralDialog } from './several-dialog.tsx';
 import { TrialPanel } from './trial-panel.tsx';
-import { groupsQuery, type Value, valuesQuery } from './values.ts';
+import {
+  groupsQuery,
+  type Level,
+  levelKey,
+  levelName,
+  levelsFound,
+  type Value,
+  valuesQuery,
+} from './values.ts';
 
 const paramsAtOnce = 100;
+const levelsOffered = 12;
 
 export function ParamsView() {
   return <InGrove title="Params">{(status) => <Params known={status} />}</InGrove>;
@@ -27,10 +37,13 @@ export function ParamsView() {
 
 function Params({ known }: { readonly known: StatusInGrove }) {
   const [shownMax, setShownMax] = useState(paramsAtOnce);
-  const { on } = route.value.options;
+  const { on = '' } = route.value.options;
+  const levels = on === '' ? [{}] : levelsFound(on);
+  const level = levels?.length === 1 ? levels[0] : undefined;
   // The editors need all values, whichever are listed.
   const isLoaded = valuesQuery.value.value !== null;
-  const reading: Query<readonly Value[]> = on === undefined ? valuesQuery : query('/grove/params', { on });
+  const reading: Query<readonly Value[]> =
+    on === '' || level === undefined ? valuesQuery : query('/grove/params', { on: levelKey(level) });
   const byName = groupedBy(reading.value.value ?? [], ({ name }) => name);
   const params = [...byName].toSorted(([a], [b]) => naturalOrder(a, b));
   const found = params.filter(([name, values]) =>
@@ -39,7 +52,11 @@ function Params({ known }: { readonly known: StatusInGrove }) {
   return (
     <View
       title="Params"
-      count={reading.value.value === null ? undefined : foundCount(found.length, params.length)}
+      count={
+        reading.value.value === null || level === undefined
+          ? undefined
+          : foundCount(found.length, params.length)
+      }
       actions={
         <>
           <button type="button" onClick={() => void exportParams()}>
@@ -62,17 +79,19 @@ function Params({ known }: { readonly known: StatusInGrove }) {
       <TrialPanel />
       <div class="param-filters">
         <Find placeholder="Find a param or a value" />
-        <ValuesOf on={on ?? ''} />
+        <ValuesOf on={level?.member?.fingerprint === on ? level.member.label : on} />
       </div>
       <Loaded of={reading} what="the params">
         {() =>
-          found.length === 0 ? (
+          level === undefined ? (
+            <WhichLevel levels={levels} />
+          ) : found.length === 0 ? (
             <p class="empty">
               {params.length > 0
                 ? 'No param matches.'
-                : on === undefined
+                : on === ''
                   ? 'The grove has no params yet.'
-                  : `${on} has no values.`}{' '}
+                  : `${levelName(level)} has no values.`}{' '}
               The <a href={addressOf('history', { options: { find: findText() } })}>history</a> has those that
               were unset.
             </p>
@@ -83,6 +102,7 @@ function Params({ known }: { readonly known: StatusInGrove }) {
                   key={name}
                   name={name}
                   values={values}
+                  holder={level.member}
                   canChange={leads(known, '/grove/params/set') && isLoaded}
                 />
               ))}
@@ -90,12 +110,32 @@ function Params({ known }: { readonly known: StatusInGrove }) {
           )
         }
       </Loaded>
-      {found.length > shownMax && (
+      {level !== undefined && found.length > shownMax && (
         <button type="button" class="show-more" onClick={() => setShownMax(shownMax + paramsAtOnce)}>
           Show more params
         </button>
       )}
     </View>
+  );
+}
+
+/** In place of the params, until the text finds exactly one member or group. */
+function WhichLevel({ levels }: { readonly levels: readonly Level[] | null }) {
+  if (levels === null) return <p class="empty">Loading the members…</p>;
+  const ordered = levels.toSorted((a, b) => naturalOrder(levelName(a), levelName(b)));
+  return (
+    <p class="empty" role="status">
+      {levels.length === 0 ? 'No member or group matches.' : `${levels.length} members and groups match:`}
+      {ordered.slice(0, levelsOffered).map((level, place) => (
+        <Fragment key={levelKey(level)}>
+          {place === 0 ? ' ' : ', '}
+          <a href={addressOf('params', { options: { on: levelKey(level), find: findText() } })}>
+            <bdi>{levelName(level)}</bdi>
+          </a>
+        </Fragment>
+      ))}
+      {levels.length > levelsOffered && ', …'}
+    </p>
   );
 }
 
@@ -118,8 +158,7 @@ function ValuesOf({ on }: { readonly on: string }) {
         onFocus={() => use(true)}
         onInput={({ currentTarget: { value } }) => {
           setText(value);
-          if (value === '' || groups.includes(value) || labels.includes(value))
-            setOptions({ on: value || null });
+          if (value === '' || levelsFound(value)?.length === 1) setOptions({ on: value || null });
         }}
         onChange={({ currentTarget: { value } }) => setOptions({ on: value.trim() || null })}
       />

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { groveParamKinds, isParamKind } from '../../../protocol/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
-import { useBasis } from '../grove/basis.ts';
+import { basisOf } from '../grove/basis.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -46,28 +46,39 @@ import {
 /** Fingerprints; null for every member. */
 type Readers = readonly string[] | null;
 
+/** Nothing but the operator's choice widens the readers that the dialog shows, whatever happens to the name. */
+interface TypedReaders {
+  /** The operator's choice. Without one the request names no readers, and the leader keeps those that the secret has by then. */
+  readonly chosen?: Readers | undefined;
+  /** The readers of the last restricted secret that the dialog has named. A new secret begins with them. */
+  readonly inherited?: Readers;
+}
+
 /** Without a name the dialog asks for one. */
 export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedValue, 'name' | 'level'>>) {
   const draft = useDraft(
     `set ${given} ${levelKey(level)}`,
-    { ...typedOf(given, level), options: plainPublish, readers: undefined as Readers | undefined },
+    { ...typedOf(given, level), options: plainPublish, ...({} as TypedReaders) },
     withoutSecret,
   );
   const { typed } = draft;
-  const { options } = typed;
-  const change = (changed: Partial<typeof typed>) => draft.change({ ...typed, ...changed });
+  const { options, chosen, inherited = null } = typed;
   const name = meantName(typed.name);
+  const present = valueOn(name, {});
+  const presentReaders = readersOf(present);
+  const change = (changed: Partial<typeof typed>) =>
+    draft.change({ ...typed, ...changed, inherited: presentReaders ?? inherited });
   const isForAll = typed.level.group === undefined && typed.level.member === undefined;
   const hasReaders = isSecret(typed) && isForAll;
-  // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has by then.
-  const chosen = typed.readers;
-  const setReaders = (next: Readers) => change({ readers: next });
-  const presentReaders = readersOf(valueOn(name, {}));
+  // A choice of readers is a choice of a secret, which another name must not turn into plain text.
+  const setReaders = (next: Readers) => change({ chosen: next, isKindChosen: true });
   // In a grove with groups, the operator has to choose the readers of a new secret.
   const mustChoose = !valuesNamed(name).some(isSecret) && (groupsQuery.value.value ?? []).length > 0;
-  const readers = chosen === undefined ? (mustChoose ? [] : presentReaders) : chosen;
-  const chosenReaders =
-    chosen === undefined || !hasReaders ? {} : chosen === null ? { for_all: true } : { for: chosen };
+  const keepsReaders = present !== undefined && isSecret(present);
+  const offered = keepsReaders ? presentReaders : mustChoose ? [] : inherited;
+  const readers = chosen === undefined ? offered : chosen;
+  const namesReaders = hasReaders && (chosen !== undefined || (!keepsReaders && readers !== null));
+  const chosenReaders = !namesReaders ? {} : readers === null ? { for_all: true } : { for: readers };
   const place = { name, ...levelParams(typed.level) };
   const own = { ...place, ...kindField(typed), value: typed.value, ...chosenReaders };
   const others = sealedOthers(typed);
@@ -82,7 +93,7 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
         disabled={
           (hasReaders && readers?.length === 0) || isIncomplete(options) || awaitsMembers(typed.level)
         }
-        {...useBasis([{ name, ...typed.level }], draft.decidedOn)}
+        basis={basisOf([{ name, ...typed.level }], draft.decidedOn)}
         submit={submitText(options)}
         cancel={draft.close}
         done={(answer) => {
@@ -95,9 +106,11 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
           <NameField
             label="Name"
             typed={typed}
-            change={(next) =>
-              change({ ...next, readers: readersOf(valueOn(next.name, {})) === null ? chosen : undefined })
-            }
+            change={(next) => {
+              // “Every member” was chosen for another name, and must not open a restricted secret.
+              const wouldOpen = chosen === null && readersOf(valueOn(next.name, {})) !== null;
+              change({ ...next, chosen: wouldOpen ? undefined : chosen });
+            }}
           />
         )}
         <ValueField label="Value" typed={typed} change={change} />
@@ -171,7 +184,7 @@ export function UnsetDialog({ value }: { readonly value: Value }) {
       <ActionForm
         method="/grove/params/unset"
         params={() => ({ name, ...levelParams(value), ...optionParams(options) })}
-        {...useBasis([value])}
+        basis={basisOf([value])}
         submit={submitText(options, `Unset ${name}`)}
         disabled={isIncomplete(options)}
         dangerous

@@ -1,6 +1,6 @@
 /** The dialog for several changes in one version, which members receive together. */
 import { useDraft } from '../data/drafts.ts';
-import { useBasis } from '../grove/basis.ts';
+import { basisOf } from '../grove/basis.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
@@ -37,7 +37,7 @@ export function SeveralDialog() {
       <ActionForm
         method="/grove/params/apply"
         params={() => ({ ...changesOf(filled), ...optionParams(options), dry_run: false })}
-        {...useBasis(
+        basis={basisOf(
           filled.map((row) => ({ name: meantName(row.name), ...row.level })),
           draft.decidedOn,
         )}

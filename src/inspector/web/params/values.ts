@@ -1,6 +1,8 @@
 /** The values of params on all levels, as `/grove/values` lists them, and the words for a level. */
 import { typedName } from '../../../protocol/index.ts';
-import type { ResultOf } from '../../contract.ts';
+import { foldForSearch } from '../../../text/index.ts';
+import { fingerprintDigitsMin, type ResultOf } from '../../contract.ts';
+import { membersQuery } from '../data/node.ts';
 import { query } from '../data/query.ts';
 
 /** Where a value stands. With neither field it is the grove's, for everybody. */
@@ -30,6 +32,32 @@ export function valuesNamed(name: string): readonly Value[] {
 /** The value that stands on exactly this level, outside a trial. */
 export function valueOn(name: string, level: Level): Value | undefined {
   return valuesNamed(name).find((value) => value.tried !== true && levelKey(value) === levelKey(level));
+}
+
+/** The groups and members that a text finds, as in the view Members. A whole name finds only its owner. Null until they are loaded. */
+export function levelsFound(text: string): readonly Level[] | null {
+  const groups = groupsQuery.value.value;
+  const members = membersQuery.value.value;
+  if (groups === null || members === null) return null;
+  const levels: Level[] = [
+    ...groups.map(({ name }) => ({ group: name })),
+    ...members.map((member) => ({ member })),
+  ];
+  const sought = foldForSearch(text.trim());
+  const hasWord = (level: Level, word: string) =>
+    foldForSearch(levelName(level)).includes(word) ||
+    (word.length >= fingerprintDigitsMin && level.member?.fingerprint.startsWith(word));
+  const ways = [
+    levels.filter((level) => levelKey(level) === text),
+    levels.filter((level) => levelName(level) === text),
+    levels.filter((level) => foldForSearch(levelName(level)) === sought),
+    levels.filter((level) => sought.split(/\s+/).every((word) => hasWord(level, word))),
+  ];
+  return ways.find((found) => found.length > 0) ?? [];
+}
+
+export function levelName({ group, member }: Level): string {
+  return group ?? member?.label ?? '';
 }
 
 export function levelOf({ group, member }: Level): Level {

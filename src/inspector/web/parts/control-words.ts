@@ -1,4 +1,4 @@
-/** The node advises options of the command line. In a dialog, the names of the page's controls take their place. */
+/** The node advises commands and options of the command line. The names of the page's views, and in a dialog of its controls, take their place. */
 import { createContext } from 'preact';
 
 export const InDialog = createContext(false);
@@ -21,6 +21,31 @@ const controls: { readonly [option: string]: string } = {
   'add --secret': 'set it as a secret in “Set a param…” first',
   '--try-on': '“Try first on…”',
 };
+
+/** By the command that lists the same. */
+const views: { readonly [command: string]: string } = {
+  'apps fleet': 'Apps',
+  'apps list': 'This node',
+  'group list': 'Members',
+  history: 'History',
+  mappings: 'This node',
+  members: 'Members',
+  params: 'Params',
+  'params --all': 'Params',
+  rollout: 'Members',
+  'standby list': 'This node',
+  status: 'Overview',
+  'token list': 'Members',
+  trial: 'Params',
+};
+const listing = new RegExp(
+  `(?<!\\S)\`(?:seedling-ctl )?(${Object.keys(views).join('|')})\`(?: and \`members\`)?`,
+  'g',
+);
+
+export function withViews(text: string): string {
+  return text.replace(listing, (_found, command: string) => `“${views[command]}”`);
+}
 
 /** Whole commands and quoted values are matched too, so that the options in them stay. */
 const advised =

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useRef } from 'preact/hooks';
 import { type Query, type Reading, silentSince } from '../data/query.ts';
-import { sentence } from './sentence.tsx';
+import { Sentence } from './sentence.tsx';
 import { Age } from './time.tsx';
 
 interface LoadedProps<Value> {
@@ -19,7 +19,13 @@ export function Loaded<Value>({ of, what, children }: LoadedProps<Value>) {
       silentSince.value === null ? `Loading ${what}…` : `Could not load ${what}: the node does not answer.`;
     return (
       <p class="empty" role="status">
-        {refusal === null ? waiting : `Could not load ${what}. ${sentence(refusal.message)}`}
+        {refusal === null ? (
+          waiting
+        ) : (
+          <>
+            Could not load {what}. <Sentence text={refusal.message} />
+          </>
+        )}
       </p>
     );
   }
@@ -29,7 +35,7 @@ export function Loaded<Value>({ of, what, children }: LoadedProps<Value>) {
     <>
       {isOld && (
         <p class="warning" role="alert">
-          Could not refresh {what}: {refusal.message}. <Age since={staleSince} />
+          Could not refresh {what}. <Sentence text={refusal.message} /> <Age since={staleSince} />
         </p>
       )}
       <div class={isOld ? 'loaded stale' : 'loaded'}>{children(value)}</div>

@@ -1,10 +1,24 @@
 /** The node's messages as the page shows them: they begin in lower case, as on the command line, and quote commands in backticks. */
 import { useContext } from 'preact/hooks';
-import { InDialog, withControls } from './control-words.ts';
+import { InDialog, withControls, withViews } from './control-words.ts';
 
-/** Ends a message with a full stop. Its first word may be a name, such as `db-password`, and so keeps its case. */
+/** A message as a whole sentence. */
 export function sentence(text: string): string {
+  return withFullStop(opened(text));
+}
+
+export function withFullStop(text: string): string {
   return /[.!?…]$/.test(text) ? text : `${text}.`;
+}
+
+/** The words with which messages begin. Any other first word is a name, such as `db-password`, and keeps its case. */
+const openingWords = `a after all an another both cannot could each every give if it its more neither no nobody none not nothing one only
+  other several some that the there these this those too when with without accepting joining leaving publishing`;
+const opening = new RegExp(`^(?:(?:${openingWords.split(/\s+/).join('|')}) |(?:version|trial|line) \\d)`);
+
+/** Begins a message with a capital, unless it begins with a name. */
+export function opened(text: string): string {
+  return opening.test(text) ? capitalised(text) : text;
 }
 
 /** For texts that never begin with a name, such as `next`. */
@@ -12,14 +26,16 @@ export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** The first words of the commands that messages quote. */
+/** The first words of the commands, and the fields of definitions, that messages quote. */
 const commandWords = `seedling-ctl seedlingd sysctl systemctl journalctl apply apps audit backup capacity check diagnose dismiss doctor
   events export found-again grove group hand-over history invite join keys leave mappings members param params peers recovery-key rename
-  restart restore retry revert revoke rollout set signers standby status take-over token trial undo undone unmap unset`;
+  restart restore retry revert revoke rollout set signers standby status take-over token trial undo undone unmap unset
+  init reload sudo apt-mark base64 chmod dpkg git openssl touch confirm install keep mode never owner prepare render repositories source
+  sources suite template_file user`;
 
-/** A command or a flag in backticks. Any other backtick belongs to a label or a value, and stays. */
+/** A command, a flag or a field with its value in backticks. Any other backtick belongs to a label or a value, and stays. */
 const command = new RegExp(
-  `(?<![\\p{L}\\p{N}])\`((?:(?:${commandWords.split(/\s+/).join('|')})(?= |\`)|--)[^\`]*)\``,
+  `(?<![\\p{L}\\p{N}])\`((?:(?:${commandWords.split(/\s+/).join('|')})(?= |\`)|--|\\w+:)[^\`]*)\``,
   'u',
 );
 
@@ -34,6 +50,6 @@ export function Sentence({ text }: { readonly text: string }) {
 
 /** Renders the text, and its commands as code. */
 export function WithCommands({ text }: { readonly text: string }) {
-  const parts = splitCommands(useContext(InDialog) ? withControls(text) : text);
+  const parts = splitCommands(withViews(useContext(InDialog) ? withControls(text) : text));
   return <>{parts.map((part, index) => (index % 2 === 0 ? part : <code key={part}>{part}</code>))}</>;
 }
