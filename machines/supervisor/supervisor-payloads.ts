@@ -270,11 +270,15 @@ export function settleRefusedPublish(context: SupervisorContext, event: PublishR
   const { current_bytes, cap_bytes } = refusal.details ?? {};
   const size =
     typeof current_bytes === 'number' && typeof cap_bytes === 'number' ? { current_bytes, cap_bytes } : {};
+  const answer = settle(requestId, { ok: false, reason: refusal });
+  // A change that goes back to its review has not been rejected.
+  if (refusal.details?.needs_review === true)
+    return { changes: answered(context, requestId), effects: [answer] };
   return {
     changes: answered(context, requestId),
     effects: [
       { do: 'emit', event: { type: 'grove.publish-rejected', reason: refusal.message, ...size, actor } },
-      settle(requestId, { ok: false, reason: refusal }),
+      answer,
     ],
   };
 }

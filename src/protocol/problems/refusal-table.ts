@@ -19,6 +19,12 @@ const refusalTable = {
     message: `another change came first: the grove is at version ${current}, not ${expected}`,
     details: { current_seq: current },
   }),
+  /** The leader reviews the change again by itself. An operator sees this only if other changes keep coming first. */
+  'needs-review': () => ({
+    code: 'operation_in_progress',
+    message: 'other changes kept coming first while this one was reviewed: try again',
+    details: { needs_review: true },
+  }),
   withdrawn: () => ({
     code: 'requirements_invalid',
     message: 'the change was withdrawn before it was published',
