@@ -1,4 +1,5 @@
 /** Links of gossip on real connections: lines, limits, and every way in which a link ends. */
+import { createHash } from 'node:crypto';
 import { Socket } from 'node:dgram';
 import { describe, expect, it, vi } from 'vitest';
 import type { DialFailure, FileChannel, Link, LinkClosed } from '../../src/ports/transport.ts';
@@ -87,6 +88,36 @@ async function handmadePeer(
 }
 
 const longLine = `{"type":"version","payload":"${'x'.repeat(262_144)}"}`;
+
+// t[verify link.packed]
+it('packed lines stay in step on a line that loses and repeats datagrams', async () => {
+  const [server, client] = [await startNode(), await startNode()];
+  const relay = await startRelay(firstAddress(server.endpoint));
+  const there = openLink(await dialLink(client, server, relay.address));
+  there.link.send(text('hello'));
+  const here = openLink(await server.inbound.next());
+  await here.lines.next();
+  const seen = { client: 0, server: 0, dropped: 0 };
+  relay.dropsClientDatagram = () => seen.client++ % 5 === 1 && ++seen.dropped > 0;
+  relay.dropsServerDatagram = () => seen.server++ % 7 === 1;
+  relay.repeatsClientDatagram = () => seen.client % 3 === 0;
+  for (const { link } of [here, there]) link.packLines?.();
+  const hashOf = (number: number) => createHash('sha256').update(`${number}`).digest('hex');
+  for (let round = 0; round < 40; round += 1) {
+    // Each line refers to the one before it. The datagram of a version is also repeated by its sender.
+    const lines = ['version', 'peers', 'hello', 'hello'].map((type) =>
+      JSON.stringify({ type, base: hashOf(round - 1), hash: hashOf(round) }),
+    );
+    for (const [from, to] of [
+      [there, here],
+      [here, there],
+    ] as const) {
+      for (const line of lines) from.link.send(text(line));
+      for (const line of lines) expect(await to.lines.next()).toBe(line);
+    }
+  }
+  expect(seen.dropped).toBeGreaterThan(10);
+});
 
 onBothCarriers('a link', () => {
   // t[verify link.lines]

@@ -21,6 +21,8 @@ export interface Relay extends PlainRelay {
   /** Whether this datagram from the client is lost. */
   dropsClientDatagram: (datagram: Buffer) => boolean;
   dropsServerDatagram: (datagram: Buffer) => boolean;
+  /** Whether this datagram from the client arrives twice. */
+  repeatsClientDatagram: (datagram: Buffer) => boolean;
   /** The most datagrams of the server that were delayed at one time. */
   delayedMax: number;
 }
@@ -110,12 +112,14 @@ export async function startRelay(serverAddress: string, port = 0, delayMs = 0): 
     onClientDatagram: () => {},
     dropsClientDatagram: () => false,
     dropsServerDatagram: () => false,
+    repeatsClientDatagram: () => false,
   };
   front.on('message', (datagram, from) => {
     clientPort = from.port;
     relay.onClientDatagram(datagram);
     if (swallowing || relay.dropsClientDatagram(datagram)) return;
     back.send(datagram, serverPort, '127.0.0.1');
+    if (relay.repeatsClientDatagram(datagram)) back.send(datagram, serverPort, '127.0.0.1');
     passed.put('to-server');
   });
   listenBack(back);

@@ -44,15 +44,15 @@ export class Traffic {
     this.#totals.datagrams += count;
   }
 
-  received(node: number, line: Uint8Array): void {
-    this.bytesReceived[node] = (this.bytesReceived[node] ?? 0) + line.length + 1;
+  received(node: number, bytes: number): void {
+    this.bytesReceived[node] = (this.bytesReceived[node] ?? 0) + bytes;
   }
 
-  /** Counts a line and returns a short description of it for the trace. */
-  sent(node: number, line: Uint8Array, message: WholeMessage): string {
+  /** Counts a line by its `bytes` on the link, and returns a short description for the trace, which names its plain length. */
+  sent(node: number, line: Uint8Array, bytes: number, message: WholeMessage): string {
     this.#totals.lines += 1;
-    this.#totals.bytes += line.length + 1;
-    this.bytesSent[node] = (this.bytesSent[node] ?? 0) + line.length + 1;
+    this.#totals.bytes += bytes;
+    this.bytesSent[node] = (this.bytesSent[node] ?? 0) + bytes;
     if (!message.ok) return `malformed bytes=${line.length}`;
     const { value } = message;
     switch (value.type) {
@@ -61,12 +61,12 @@ export class Traffic {
       case 'version':
         this.versionsSent[node] = (this.versionsSent[node] ?? 0) + 1;
         this.#totals.versions += 1;
-        this.#totals.versionBytes += line.length + 1;
+        this.#totals.versionBytes += bytes;
         return `version seq=${seqText(value.payload.seq)} bytes=${line.length}`;
       case 'peers':
         return `peers ${value.entries.length}`;
       case 'reports':
-        this.#totals.reportBytes += line.length + 1;
+        this.#totals.reportBytes += bytes;
         this.#totals.reportLines += 1;
         return `reports ${value.entries.length} rank=${value.rank}${numbersOf(value)}`;
       case 'abort':
