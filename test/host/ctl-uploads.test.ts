@@ -57,10 +57,10 @@ async function upload(
   const { uploads } = node.own.system;
   const put = uploads.put.bind(uploads);
   let bytes = 0;
-  const spy = vi.spyOn(uploads, 'put').mockImplementation((pin, piece) => {
+  const spy = vi.spyOn(uploads, 'put').mockImplementation(async (pin, piece, pause) => {
     if (isRefused(piece)) return refuse('server_busy', 'try again');
     bytes += piece.bytes.length;
-    return put(pin, piece);
+    return put(pin, piece, pause);
   });
   await run('apps', 'sign', at('kiosk.json'), '--key', key);
   await run('apps', 'upload', at('kiosk.json'));
@@ -89,6 +89,40 @@ describe('an upload', () => {
     const isRefused = ({ offset }: UploadPiece) => offset > 20_000 && refusals++ === 0;
     expect(await upload({ script: edited(50_000) }, { isRefused })).toBeLessThan(51_000);
     expect(refusals).toBeGreaterThan(1);
+  });
+
+  // g[verify transfer.upload-batches]
+  describe('of small files', () => {
+    const treeOf = (count: number, contentOf: (name: string) => Uint8Array) =>
+      Object.fromEntries(Array.from({ length: count }, (_, index) => [index, contentOf(`${index}`)]));
+    const licence = hexNoise('licence', 2_000);
+
+    it('packs them together, and keeps each as the base of a delta', async () => {
+      const pages = treeOf(300, (name) => Buffer.concat([licence, noise(name, 20)]));
+      expect(await upload(pages)).toBeLessThan(300 * 150);
+      expect(await upload({ ...pages, 7: Buffer.concat([licence, noise('new', 20)]) })).toBeLessThan(300);
+    });
+
+    it.each([
+      ['packed', (name: string) => hexNoise(name, 4_000), 34_000],
+      ['plain', (name: string) => noise(name, 4_000), 62_000],
+    ])('resumes in the middle of a %s batch', async (_title, contentOf, bytesMax) => {
+      let refusals = 0;
+      const isRefused = ({ offset, parts }: UploadPiece) =>
+        parts === 15 && offset > 10_000 && refusals++ === 0;
+      expect(await upload(treeOf(15, contentOf), { isRefused })).toBeLessThan(bytesMax + 1_000);
+      expect(refusals).toBeGreaterThan(1);
+    });
+
+    it('is refused for a batch that the source does not have', async () => {
+      const { ref } = madeSource({ script });
+      const client = await node.connect();
+      await client.request('/grove/sources/begin', { source: { ...ref } });
+      const pieces = [{ sha256: ref.sha256, offset: 0, base64: '', parts: 2 }];
+      expect(await client.request('/grove/sources/put', { source: { ...ref }, pieces })).toMatchObject({
+        reason: { code: 'invalid_request', message: expect.stringContaining('no batch of 2 objects') },
+      });
+    });
   });
 
   it.each([

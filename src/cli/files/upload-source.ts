@@ -17,6 +17,8 @@ const lanes = 4;
 const requestBytesMin = 2_048;
 /** Larger requests outlive the young generation of the heap, and pile up until a full collection. */
 const requestBytesMax = 65_536;
+/** A batch is at most so many requests long before it is packed, so it shrinks with them on a thin line. */
+const batchRequestsMax = 16;
 const quickMs = 1_500;
 const slowMs = 3_000;
 const fruitlessRoundsMax = 8;
@@ -47,6 +49,7 @@ export async function uploadSource(
     packer ??= new UploadPacker(
       source,
       UploadCache.open(context.io.env, `${packing.grove_id} ${name}`, source.manifest),
+      packing.batches === true,
     );
     let doneBytes = heldBytes(source, totalBytes, lacking);
     if (doneBytes > mostBytes) [mostBytes, fruitless] = [doneBytes, 0];
@@ -81,7 +84,7 @@ export async function uploadSource(
 function heldBytes({ pin }: HashedSource, totalBytes: number, lacking: readonly LackingObject[]): number {
   const knownBytes = lacking.length === 1 && lacking[0]?.sha256 === pin.sha256 ? pin.size : totalBytes;
   return lacking.reduce(
-    (rest, { size, offset, packed }) => rest - size + (packed?.offset ?? offset),
+    (rest, { size, offset, packed, batch }) => rest - size + ((packed ?? batch)?.offset ?? offset),
     knownBytes,
   );
 }
@@ -106,6 +109,7 @@ type Piece = {
   readonly offset: number;
   readonly base64: string;
   readonly packed?: PackedForm;
+  readonly parts?: number;
 };
 
 async function sendObjects(
@@ -113,15 +117,12 @@ async function sendObjects(
   packer: UploadPacker,
   send: (pieces: readonly Piece[], bytes: number) => Promise<void>,
 ): Promise<void> {
-  const queue = lacking.toReversed();
+  const due = new Map(lacking.map((object) => [object.sha256, object]));
   const failures: unknown[] = [];
   async function runLane(): Promise<void> {
     const buffer = Buffer.alloc(blockBytes);
-    const nextObject = () => {
-      const next = queue.pop();
-      return next && packer.prepare(next, buffer);
-    };
     let requestBytes = 2 * requestBytesMin;
+    const nextObject = () => packer.prepareNext(due, batchRequestsMax * requestBytes, buffer);
     let object = await nextObject();
     while (object !== undefined && failures.length === 0) {
       const { pieces, plainBytes, finished, rest } = await fillRequest(requestBytes, object, nextObject);

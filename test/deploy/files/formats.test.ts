@@ -98,6 +98,8 @@ describe('a frame for files', () => {
   const frames: fc.Arbitrary<FileFrame> = fc.oneof(
     request,
     request.map((plain) => ({ ...plain, length: plain.length >> 1, takesPacked: true as const })),
+    fc.tuple(request, fc.integer({ min: 2, max: 255 })).map(([single, parts]) => ({ ...single, parts })),
+    fc.record({ type: fc.constant('batches'), id }),
     fc.record({ type: fc.constant('bases'), id, bases: fc.array(hex(32), { maxLength: 3 }) }),
     fc.record({ type: fc.constant('packed'), id, size: id, tag: id, bytes: fc.uint8Array() }),
     fc.record({ type: fc.constant('bytes'), id, bytes: fc.uint8Array() }),
@@ -121,6 +123,7 @@ describe('a frame for files', () => {
       { length: 2 ** 17, takesPacked: true },
       { offset: 2 ** 32 - 1 },
       { hops: 9 },
+      { parts: 1 },
     );
     await fc.assert(
       fc.property(request, beyond, fc.nat(78), (valid, change, length) =>

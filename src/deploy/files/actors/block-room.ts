@@ -5,7 +5,8 @@ import type { LifeNotice } from '../../../../machines/notices.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { FetchInput } from '../machine/fetch-machine.ts';
 import type { FetchEvent } from '../machine/file-events.ts';
-import { type Holding, sumOfSizes } from './holding.ts';
+import { sumOfSizes } from '../rules/manifest.ts';
+import type { Holding } from './holding.ts';
 import { placingBytes } from './placing.ts';
 
 type RoomNeeds = Needs<'sources' | 'earlierSources', 'blocks' | 'store'>;

@@ -1,6 +1,5 @@
 /** The room that an app needs beyond the block store, when it puts the sources of a definition in force. */
-import { blocksOfSource, type Manifest, type ObjectRef } from '../rules/manifest.ts';
-import { sumOfSizes } from './holding.ts';
+import { blocksOfSource, type Manifest, type ObjectRef, sumOfSizes } from '../rules/manifest.ts';
 
 /** One entry of a definition that names a source. */
 export interface SourceTarget {

@@ -9,12 +9,12 @@ import type { Needs } from '../../actors/resources.ts';
 import type {
   FetchOutcome,
   LackingObject,
-  PackedForm,
   SourceUploads,
   UploadPage,
   UploadPiece,
 } from '../ports/source-uploads.ts';
-import type { ObjectRef } from '../rules/manifest.ts';
+import { namedBatch, storeBatch } from '../rules/batches.ts';
+import { type ObjectRef, sumOfSizes } from '../rules/manifest.ts';
 import { unpackObject } from '../rules/packed-object.ts';
 import { missingRoom } from './block-room.ts';
 import type { Holding } from './holding.ts';
@@ -24,6 +24,8 @@ type UploadNeeds = Needs<'sources' | 'earlierSources', 'blocks' | 'store' | 'com
 interface UnfinishedObject {
   /** Of the packed form. Undefined: the object arrives plain. */
   readonly tag: number | undefined;
+  /** Undefined unless it is a batch. */
+  readonly parts: number | undefined;
   readonly bytes: Uint8Array;
   filledBytes: number;
 }
@@ -87,25 +89,34 @@ export class Uploads implements SourceUploads {
     return { ok: true, value: { lacking: lacking.value, next } };
   }
 
-  put(source: ObjectRef, { sha256, offset, bytes, packed }: UploadPiece): Result<null, Refusal> {
+  // g[impl transfer.upload-batches]
+  async put(source: ObjectRef, piece: UploadPiece, pause = async () => {}): Promise<Result<null, Refusal>> {
+    const { sha256, offset, bytes, packed, parts } = piece;
     const holding = this.#needs.sources.resumeUpload(source);
-    const size = holding?.sizeOf(sha256);
-    if (size === undefined || !holding?.lacks(sha256)) return done;
+    if (!holding?.lacks(sha256)) return done;
+    const index = holding.indexOf(sha256);
+    const objects = parts
+      ? namedBatch(holding.objects, index, parts)
+      : holding.objects.slice(index, index + 1);
+    if (objects === null)
+      return refuse('invalid_request', `the source has no batch of ${parts} objects from ${sha256} on`);
+    const size = sumOfSizes(objects);
     const [length, tag] = [packed?.size ?? size, packed?.tag];
     if (length > size)
       return refuse('invalid_request', `the packed form of ${sha256} is longer than the object`);
     const begun = this.#unfinished.get(sha256);
     const object =
-      begun?.bytes.length === length && begun.tag === tag
+      begun?.bytes.length === length && begun.tag === tag && begun.parts === parts
         ? begun
-        : { tag, bytes: new Uint8Array(length), filledBytes: 0 };
+        : { tag, parts, bytes: new Uint8Array(length), filledBytes: 0 };
     if (offset + bytes.length > object.bytes.length)
       return refuse('invalid_request', `a piece goes beyond the end of ${sha256}`);
     if (offset > object.filledBytes) return done;
     object.bytes.set(bytes, offset);
     object.filledBytes = Math.max(object.filledBytes, offset + bytes.length);
     this.#unfinished.delete(sha256);
-    if (object.filledBytes === length) return this.#store(holding, { sha256, size }, object.bytes, packed);
+    if (object.filledBytes === length)
+      return this.#store(holding, objects, { ...piece, bytes: object.bytes }, pause);
     for (const oldest of this.#unfinished.keys())
       if (this.#unfinished.size >= unfinishedMax) this.#unfinished.delete(oldest);
     this.#unfinished.set(sha256, object);
@@ -148,29 +159,37 @@ export class Uploads implements SourceUploads {
   }
 
   #withProgress(object: ObjectRef): LackingObject {
-    const { tag, filledBytes: offset = 0 } = this.#unfinished.get(object.sha256) ?? {};
+    const { tag, parts, filledBytes: offset = 0 } = this.#unfinished.get(object.sha256) ?? {};
+    if (parts !== undefined) return { ...object, offset: 0, batch: { parts, tag, offset } };
     return tag === undefined ? { ...object, offset } : { ...object, offset: 0, packed: { tag, offset } };
   }
 
-  #store(
+  async #store(
     holding: Holding,
-    { sha256, size }: ObjectRef,
-    bytes: Uint8Array,
-    packed: PackedForm | undefined,
-  ): Result<null, Refusal> {
+    objects: readonly ObjectRef[],
+    { sha256, bytes, packed }: UploadPiece,
+    pause: () => Promise<void>,
+  ): Promise<Result<null, Refusal>> {
     const { sources, ports } = this.#needs;
     const read = (base: string) => sources.read(base);
     const unpacked =
-      packed && unpackObject(bytes, size, { compressor: ports.compressor, bases: packed.bases, read });
+      packed &&
+      unpackObject(bytes, sumOfSizes(objects), { compressor: ports.compressor, bases: packed.bases, read });
     if (unpacked?.ok === false)
       return unpacked.reason === 'base-lost'
         ? done
         : refuse('invalid_request', `the packed form of ${sha256} is malformed`);
-    const refusal = sources.put(sha256, unpacked?.value ?? bytes);
-    if (refusal === null) {
-      this.#secured.get(holding)?.set(sha256, 'verified');
-      return done;
-    }
+    const steps = storeBatch(objects, unpacked?.value ?? bytes, (hash, plain) => {
+      // Writing an object again would lose its flush.
+      if (!holding.lacks(hash)) return null;
+      const refusal = sources.put(hash, plain);
+      if (refusal === null) this.#secured.get(holding)?.set(hash, 'verified');
+      return refusal;
+    });
+    let step = steps.next();
+    for (; !step.done; step = steps.next()) await pause();
+    const refusal = step.value;
+    if (refusal === null) return done;
     const message =
       refusal.kind === 'wrong-bytes' ? 'its bytes differ from those that were signed' : refusal.detail;
     return refuse('requirements_invalid', message);

@@ -7,7 +7,14 @@ import { sha256Schema } from '../../../operator/params.ts';
 import { passTurn } from '../../../operator/turns.ts';
 import { type Refused, refusalOf } from '../../../protocol/index.ts';
 import { type DeployCaller, method } from '../../method.ts';
-import { basesMax, manifestBytesMax, namedSources, readManifest, topDirectories } from '../../rules.ts';
+import {
+  basesMax,
+  batchPartsMax,
+  manifestBytesMax,
+  namedSources,
+  readManifest,
+  topDirectories,
+} from '../../rules.ts';
 import type { UploadPage } from '../ports/source-uploads.ts';
 
 const sourceParams = () =>
@@ -27,6 +34,7 @@ const piecesParams = () =>
           offset: z.int().min(0),
           base64: z.string(),
           packed: packedSchema().optional(),
+          parts: z.int().min(2).max(batchPartsMax).optional(),
         }),
       )
       .max(uploadPiecesMax),
@@ -64,20 +72,25 @@ export const filesMethods = {
     storesNothing: true,
     params: () =>
       sourceParams().extend({ from: z.int().min(0).default(0), is_later_round: z.boolean().optional() }),
-    result: result<UploadPage & { readonly packing: { readonly grove_id: string } }>(),
+    result: result<
+      UploadPage & { readonly packing: { readonly grove_id: string; readonly batches?: true } }
+    >(),
     run: async (call, { source, from, is_later_round }) => {
       const begun =
         refuseUnlessLeader(call) ?? (await call.node.system.uploads.begin(source, from, is_later_round));
       const current = wantedVersion(call.node);
       if (!current.ok) return current;
       if (begun.ok)
-        return { ok: true, value: { ...begun.value, packing: { grove_id: current.value.grove_id } } };
+        return {
+          ok: true,
+          value: { ...begun.value, packing: { grove_id: current.value.grove_id, batches: true as const } },
+        };
       if (begun.reason.details?.missing_bytes === undefined) return begun;
       const is_named = namedSources(current.value).some(({ sha256 }) => sha256 === source.sha256);
       return { ok: false, reason: { ...begun.reason, details: { ...begun.reason.details, is_named } } };
     },
   }),
-  /** Takes pieces of lacking objects, those of one object in order. */
+  /** Takes pieces of lacking objects, those of one object in order. With `parts`, the piece belongs to a batch that begins with its object. */
   '/grove/sources/put': method({
     role: 'publish',
     storesNothing: true,
@@ -87,10 +100,11 @@ export const filesMethods = {
       const refusal = refuseUnlessLeader(call);
       if (refusal !== null) return refusal;
       for (const { base64, ...place } of pieces) {
-        const put = call.node.system.uploads.put(source, { ...place, bytes: Buffer.from(base64, 'base64') });
+        const piece = { ...place, bytes: Buffer.from(base64, 'base64') };
+        const put = await call.node.system.uploads.put(source, piece, passTurn);
         if (!put.ok) return put;
-        // A short request can hold the deltas of many blocks.
-        if (place.packed !== undefined) await passTurn();
+        // A short request can hold the deltas of many blocks, or many batches.
+        if (place.packed !== undefined || place.parts !== undefined) await passTurn();
       }
       return { ok: true, value: {} };
     },

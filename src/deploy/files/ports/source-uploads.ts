@@ -8,6 +8,8 @@ export interface LackingObject extends ObjectRef {
   readonly offset: number;
   /** The node has instead stored the start of the packed form with this checksum. */
   readonly packed?: { readonly tag: number; readonly offset: number };
+  /** The node has instead stored the start of a batch that begins with this object. Without `tag` the batch arrives plain. */
+  readonly batch?: { readonly parts: number; readonly tag?: number | undefined; readonly offset: number };
 }
 
 export interface UploadPage {
@@ -24,13 +26,15 @@ export interface PackedForm {
   readonly bases: readonly string[];
 }
 
-/** A run of bytes of one object. */
+/** A run of bytes of one object, or of a batch. */
 export interface UploadPiece {
   readonly sha256: string;
   readonly offset: number;
   readonly bytes: Uint8Array;
   /** `offset` and `bytes` then belong to this form. */
   readonly packed?: PackedForm | undefined;
+  /** The object is the first of a batch with so many objects. */
+  readonly parts?: number | undefined;
 }
 
 export interface SourceUploads {
@@ -43,8 +47,11 @@ export interface SourceUploads {
    * A later round of the same upload leaves out what the earlier rounds have done.
    */
   begin(source: ObjectRef, from: number, isLaterRound?: boolean): Promise<Result<UploadPage, Refusal>>;
-  /** Ignores a piece that leaves a gap, whose object the source does not lack, or whose base is absent: `begin` says what is still needed. */
-  put(source: ObjectRef, piece: UploadPiece): Result<null, Refusal>;
+  /**
+   * Ignores a piece that leaves a gap, whose object the source does not lack, or whose base is absent: `begin` says what is still needed.
+   * Waits for `pause` between the steps that store a batch.
+   */
+  put(source: ObjectRef, piece: UploadPiece, pause?: () => Promise<void>): Promise<Result<null, Refusal>>;
   /** Begins to fetch a source from peers, or says how its fetch stands. A call after `failed` begins anew. */
   fetch(source: ObjectRef): FetchOutcome;
   /** Keeps a whole source for the version that will name it, also through a power cut. */

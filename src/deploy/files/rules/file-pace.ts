@@ -67,6 +67,52 @@ export class PackedSizes {
   firstRequestBytes(size: number): number {
     return Math.min(size, reservedBytesMin + Math.ceil(2 * this.#share * size));
   }
+
+  /** The size of an object that probably has this length on the line. */
+  sizeFor(lineBytes: number): number {
+    return lineBytes / this.#share;
+  }
+}
+
+const batchMs = 20_000;
+const batchBytesMin = 8_192;
+const ratePeriodMs = 5_000;
+
+// g[impl transfer.thin-batches]
+/**
+ * Nothing of a batch is stored before all of it has arrived, and a restart loses the rest. So a batch should take only `batchMs`. A fetch
+ * begins with full batches, because a few slices do not tell a line's rate, and gives them up if they turn out too long.
+ */
+export class BatchPace {
+  /** What `batchMs` bring at the rate of the last two periods, the latest last. One slow period may be a passing stall. */
+  #lineBytes: readonly number[] = [];
+  #period: { readonly startMs: number; bytes: number } | null = null;
+
+  /** Also with 0 bytes, while a relay waits for a batch on its own thin line. */
+  received(bytes: number, nowMs: number): void {
+    this.#period ??= { startMs: nowMs, bytes: 0 };
+    this.#period.bytes += bytes;
+    const spanMs = nowMs - this.#period.startMs;
+    if (spanMs < ratePeriodMs) return;
+    this.#lineBytes = [...this.#lineBytes.slice(-1), (this.#period.bytes * batchMs) / spanMs];
+    this.#period = { startMs: nowMs, bytes: 0 };
+  }
+
+  /** The size of the next batch: `bytesMax`, halved as often as needed. So sites on similar lines ask for the same batches. */
+  batchBytes(bytesMax: number, sizes: PackedSizes): number {
+    let bytes = bytesMax;
+    while (bytes > batchBytesMin && bytes > sizes.sizeFor(this.#lineBytesMax)) bytes /= 2;
+    return bytes;
+  }
+
+  /** Whether to give up a batch of this length on the line. One that is well under way is finished. */
+  isTooLong(lineBytes: number, arrivedBytes: number): boolean {
+    return arrivedBytes < lineBytes / 4 && lineBytes > 2 * Math.max(batchBytesMin, this.#lineBytesMax);
+  }
+
+  get #lineBytesMax(): number {
+    return this.#lineBytes.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...this.#lineBytes);
+  }
 }
 
 /** Timers fire late. The rate limit makes up for a delay of at most this length. */

@@ -129,7 +129,11 @@ export function linkTextProblem(text: string): string | null {
 }
 
 export function sourceBytes({ files }: Manifest): number {
-  return files.reduce((sum, { size }) => sum + size, 0);
+  return sumOfSizes(files);
+}
+
+export function sumOfSizes(objects: readonly Pick<ObjectRef, 'size'>[]): number {
+  return objects.reduce((sum, { size }) => sum + size, 0);
 }
 
 export function blocksOfFile({ size, blocks }: Pick<SourceFile, 'size' | 'blocks'>): readonly ObjectRef[] {

@@ -1,7 +1,13 @@
 /** Sources on their way between whole nodes in memory. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { EarlierSources } from '../../../../src/deploy/files/actors/earlier-sources.ts';
-import { type HeldSource, pinOfSource, withUses } from '../../../../src/deploy/rules.ts';
+import {
+  encodeFileFrame,
+  type HeldSource,
+  pinOfSource,
+  readFileFrame,
+  withUses,
+} from '../../../../src/deploy/rules.ts';
 import {
   hexNoise,
   type MadeSource,
@@ -326,7 +332,7 @@ it('a leader holds few unpublished uploads in memory, and a full store keeps the
   expect(sources.holdings.size).toBe(4);
   // The displaced upload goes on.
   for (const bytes of first.objects)
-    uploads.put(first.ref, { sha256: refOf(bytes).sha256, offset: 0, bytes });
+    await uploads.put(first.ref, { sha256: refOf(bytes).sha256, offset: 0, bytes });
   expect([first, ...others].map(({ ref }) => uploads.holds(ref))).not.toContain(false);
 });
 
@@ -355,8 +361,11 @@ it.each([
   ['receives', 1, 'put'],
   ['serves', 0, 'read'],
 ] as const)('a fetch goes on after the actor that %s has failed', async (_, index, method) => {
-  const all = await published('mesh', 2, () => ({ files: { bytesPerSecond: 100_000 } }));
-  all[1].want(first);
+  const all = await sites('mesh', 2, () => ({ files: { bytesPerSecond: 200_000 } }));
+  const source = madeSource({ ...files, till: noise('till', 2_000_000) });
+  all[0].upload(source);
+  await all[0].name(source);
+  all[1].want(source);
   grove.advance(1_000);
   vi.spyOn(all[index].blocks, method).mockImplementationOnce(() => {
     throw new Error('a planted mistake');
@@ -364,7 +373,7 @@ it.each([
   grove.advance(5_000);
   expect(all[index].node.context.restarts).toBe(1);
   grove.advance(90_000);
-  expect(all[1].node.system.sources.stateOf(first.ref).isWhole).toBe(true);
+  expect(all[1].node.system.sources.stateOf(source.ref).isWhole).toBe(true);
 });
 
 // g[verify dial.redial]
@@ -377,6 +386,123 @@ it('a fetch loses no time when its link is renewed every second', async () => {
       if (link.direction === 'outbound') link.close(0, 'renew');
   }
   expect(kiosk.has(first)).toBe(true);
+});
+
+// g[verify transfer.batches]
+describe('small files', () => {
+  const treeOf = (count: number, contentOf: (name: string) => Uint8Array) =>
+    madeSource(
+      Object.fromEntries(Array.from({ length: count }, (_, index) => [index, contentOf(`${index}`)])),
+    );
+  const licence = hexNoise('licence', 2_000);
+  const pages = treeOf(600, (name) => Buffer.concat([licence, noise(name, 20)]));
+  const photos = treeOf(300, (name) => noise(name, 4_000));
+
+  async function offered(source: MadeSource, ...shape: Parameters<typeof sites>) {
+    const all = await sites(...shape);
+    all[0].upload(source);
+    await all[0].name(source);
+    return all;
+  }
+
+  /** The peers of this site take it for one of 0.15.0. */
+  function hideBatches({ node: { transport } }: Site): void {
+    const count = transport.onFrame;
+    transport.onFrame = (frame) => (frame[0] === 7 ? null : count(frame));
+  }
+
+  it('are packed together on each line, and stored a few in each turn', async () => {
+    const [leader, relay, far] = await offered(pages, 'chain', 3);
+    const put = vi.spyOn(far.blocks, 'put');
+    const turns: number[] = [];
+    const setTimeout = grove.manual.setTimeout.bind(grove.manual);
+    vi.spyOn(grove.manual, 'setTimeout').mockImplementation((callback, delayMs) =>
+      setTimeout(() => {
+        put.mockClear();
+        callback();
+        turns.push(put.mock.calls.length);
+      }, delayMs),
+    );
+    far.want(pages);
+    grove.advance(3_000);
+    expect(far.has(pages)).toBe(true);
+    // Alone, each file would cost 1,000 bytes.
+    expect(Math.max(leader.sentBytes, relay.sentBytes)).toBeLessThan(600 * 100);
+    expect(Math.max(...turns)).toBe(32);
+  });
+
+  // g[verify transfer.thin-batches]
+  it.each([
+    ['the sender', 2, 1],
+    ['the asker', 2, 2],
+    ['a relay', 3, 1],
+  ])('are stored all along when %s has a line of 16 kbit/s', async (_title, count, capped) => {
+    const all = await offered(photos, 'chain', count, (number) =>
+      number === capped ? { files: { bytesPerSecond: 2_000 } } : {},
+    );
+    const kiosk = all.at(-1) as Site;
+    kiosk.want(photos);
+    // The manifest, and the first batches that are given up.
+    grove.advance(15_000);
+    for (let minute = 0; minute < 12 && !kiosk.has(photos); minute += 1) {
+      const before = kiosk.blocks.objects.size;
+      grove.advance(60_000);
+      if (!kiosk.has(photos)) expect(kiosk.blocks.objects.size - before).toBeGreaterThan(10);
+    }
+    expect(kiosk.has(photos)).toBe(true);
+    expect(all[0].sentBytes).toBeLessThan(1.05 * photos.totalBytes);
+  });
+
+  it.each([
+    ['serves no batches', true],
+    ['has lost the manifest', false],
+  ])('come one by one from a peer that %s, also the rest of a begun batch', async (_title, isOld) => {
+    const [leader, other, kiosk] = await sites('mesh', 3, () => ({ files: { bytesPerSecond: 100_000 } }));
+    if (isOld) hideBatches(other);
+    leader.upload(photos);
+    await leader.name(photos);
+    kiosk.want(photos);
+    grove.advance(2_000);
+    expect(kiosk.node.system.sources.holdings.get(photos.ref.sha256)?.partials.size).toBeGreaterThan(0);
+    if (isOld) other.upload(photos);
+    else for (const bytes of photos.objects) other.blocks.put(refOf(bytes).sha256, bytes);
+    const answer = vi.spyOn(other.node.transport, 'onFrame');
+    await leader.node.stop();
+    grove.advance(60_000);
+    expect(kiosk.has(photos)).toBe(true);
+    expect(answer.mock.calls.length).toBeGreaterThan(300);
+  });
+
+  // g[verify transfer.wrong-bytes]
+  it('are not stored from a batch with a wrong byte', async () => {
+    const [leader, kiosk] = await offered(photos, 'mesh', 2);
+    leader.node.transport.onFrame = (frame) =>
+      frame[0] === 1 && frame.length > 5 ? frame.with(-1, (frame.at(-1) ?? 0) ^ 1) : frame;
+    kiosk.want(photos);
+    grove.advance(500);
+    expect([kiosk.has(photos), kiosk.obstacle(photos)?.kind]).toEqual([false, 'wrong-bytes']);
+  });
+
+  it('are not served as a batch of more than 1 MiB, or beyond the end of the source', async () => {
+    const large = treeOf(300, (name) => noise(name, 5_000));
+    const [leader, kiosk] = await offered(large, 'mesh', 2);
+    const asked = new Set<number>();
+    const answers = new Set<string>();
+    kiosk.node.transport.onFrame = (bytes) => {
+      const frame = readFileFrame(bytes);
+      if (!frame.ok || frame.value?.type !== 'request' || !frame.value.parts) return bytes;
+      asked.add(frame.value.id);
+      return encodeFileFrame({ ...frame.value, parts: 255 });
+    };
+    leader.node.transport.onFrame = (bytes) => {
+      const frame = readFileFrame(bytes);
+      if (frame.ok && frame.value && asked.has(frame.value.id)) answers.add(frame.value.type);
+      return bytes;
+    };
+    kiosk.want(large);
+    grove.advance(3_000);
+    expect([kiosk.has(large), ...answers]).toEqual([true, 'missing']);
+  });
 });
 
 // g[verify transfer.packed] g[verify transfer.bases]
@@ -410,6 +536,9 @@ describe('a release that resembles the previous release', () => {
     const [leader, kiosk] = await sites('mesh', 2);
     const tiny = Array.from({ length: 500 }, (_, index) => [`z${index}`, noise(`${index}`, 9)]);
     const large = Array.from({ length: 12 }, (_, index) => [`a${index}`, Buffer.alloc(262_144, index)]);
+    // With an earlier release, each of these files has a base, and none joins a batch.
+    const before = [...large, ...tiny].map(([path]) => [path, noise(`old ${path}`, 9)]);
+    await release(madeSource(Object.fromEntries(before)), leader, kiosk);
     const lookUp = vi.spyOn(EarlierSources.prototype, 'basesOf');
     const lookUpsPerRequest: number[] = [];
     kiosk.node.transport.onFrame = (frame) => {
