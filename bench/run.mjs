@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- [--quick | --long] [--record] [NAME...]` runs the named benches, or all, and writes bench/results/partial.*.
  * With `--record`, each bench also replaces its own section of `latest.*` as soon as it ends.
- * `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines`, `scale` or `watch`. `--released DIR` takes a built checkout of the release.
+ * `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines`, `scale`, `traffic` or `watch`. `--released DIR` takes a built checkout of the release.
  */
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -45,7 +45,11 @@ const benches = {
     ),
   start: async (settings) => (await import('./start/bench.mjs')).benchStart(settings.start),
   traffic: async (settings, log) =>
-    (await import('./traffic/bench.mjs')).benchTraffic({ ...settings.group, ...settings.traffic }, log),
+    (await import('./traffic/bench.mjs')).benchTraffic(
+      { ...settings.group, ...settings.traffic },
+      log,
+      values.part,
+    ),
   reports: async (_settings, log) => (await import('./reports/bench.mjs')).benchReports(log),
   field: async (settings, log) =>
     (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
@@ -97,8 +101,9 @@ const besideRelease = [
 
 cleanUpAtTheEnd();
 buildProgram();
-if (names.some((name) => !['field', 'files', 'reports', 'scale', 'start', 'waiting'].includes(name)))
-  installBenchDependencies();
+const withoutPackages = ['field', 'files', 'reports', 'scale', 'start', 'waiting'];
+if (values.part?.includes('idle') === false) withoutPackages.push('traffic');
+if (names.some((name) => !withoutPackages.includes(name))) installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);
 if (names.includes('start')) await (await import('./start/bench.mjs')).fetchPackageNode();
 // Only the installation needs it. Node reads these certificates at every start, which adds time and memory to all that is compared.

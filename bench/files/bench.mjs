@@ -32,7 +32,7 @@ const besideRsync =
       ),
       row(`release ${index + 1}, grove ÷ rsync`, grove / rsync, targets[index] && { atMost: targets[index] }),
       index === 0
-        ? row('release 1, upload ÷ grove', upload / grove, { atMost: 1.6 })
+        ? row('release 1, upload ÷ grove', upload / grove, { atMost: 1.25 })
         : row(
             'release 2, upload above 100 kB ÷ rsync',
             Math.max(0, upload - 1e5) / rsync,
@@ -52,7 +52,7 @@ const besideSsh = (target) => (directions) =>
     ...Object.entries(carriers).flatMap(([carrier, { seconds, bytes }]) => [
       row(`${direction}, run over ${carrier} (s)`, seconds),
       row(`${direction} over ${carrier}, throughput ÷ ssh -C`, ssh.seconds / seconds, target),
-      row(`${direction} over ${carrier}, bytes ÷ ssh -C`, bytes / ssh.bytes),
+      row(`${direction} over ${carrier}, bytes ÷ ssh -C`, bytes / ssh.bytes, { atMost: 1.15 }),
     ]),
   ]);
 
@@ -111,9 +111,10 @@ const rowsOf = {
   ],
   program: besideRsync(1.25, 0.5),
   'large-program': besideRsync(1.25, 0.75),
-  site: besideRsync(1.25, 0.5),
-  modules: besideRsync(2.5, 0.5),
-  pnpm: besideRsync(2.5, 0.1),
+  site: besideRsync(1, 0.5),
+  modules: besideRsync(0.9, 0.5),
+  pnpm: besideRsync(1, 0.1),
+  python: besideRsync(1, 0.5),
   image: besideRsync(1.25, 0.5),
   upgrade: ([first, second]) => [
     ...besideRsync()([first, second]),
@@ -125,7 +126,19 @@ const rowsOf = {
   ],
   'hub-turns': (blockMs) => [
     ...rows(blockMs, (build) => `longest block of the hub, ${build} (ms)`),
-    row(`grove ÷ ${released}`, blockMs.grove / blockMs[released], { atMost: 2 }),
+    row(`grove ÷ ${released}`, blockMs.grove / blockMs[released], { atMost: 1.25 }),
+  ],
+  batches: (figures) => [
+    ...['leader', 'hub', 'site'].flatMap((node) =>
+      bothBuilds(
+        figures,
+        `release 1, longest block of the ${node} (ms)`,
+        ({ blockMs }) => blockMs[node],
+        1.25,
+      ),
+    ),
+    ...bothBuilds(figures, 'release 1 (MB)', ({ firstBytes }) => firstBytes / 1e6),
+    ...bothBuilds(figures, 'release 2 (KB)', ({ secondBytes }) => secondBytes / 1_000, 1.02),
   ],
   value: (costs) =>
     Object.entries(costs).flatMap(([subject, { bytes, seconds }]) => [

@@ -127,6 +127,23 @@ export async function measureHubTurns(machine, { releases, sites }) {
   return figures;
 }
 
+/** By build, behind a hub: each node's longest block in a first release, and the site's bytes for both releases. */
+export async function measureBatches(machine, { releases }) {
+  const figures = {};
+  for (const build of builds) {
+    const grove = await grouped(await startBehindHub(machine, 1, rootOf(build), { probesAll: true }));
+    const nodes = Object.entries({ leader: grove.leader, hub: grove.hub, site: grove.sites[0] });
+    for (const [, node] of nodes) await node.probe('watch');
+    const first = await release(grove, releases[0]);
+    const blockMs = {};
+    for (const [name, node] of nodes) blockMs[name] = (await node.probe('watched')).blockMs;
+    const second = await release(grove, releases[1]);
+    figures[build] = { blockMs, firstBytes: first.bytes, secondBytes: second.bytes };
+    await Promise.all(nodes.map(([, node]) => node.stop('SIGKILL')));
+  }
+  return figures;
+}
+
 /** Both write a value into a file, run a check, and report. Ansible finds the connections of its first run open, as Grove has its links. */
 export async function measureValue(machine, { sites: length }) {
   const far = () => machine({ isFar: true });

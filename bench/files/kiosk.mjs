@@ -53,7 +53,7 @@ export class Kiosk {
   }
 
   /** Starts a site on each machine. Each sees its own folder, `placed`, at the app's target. */
-  async startSites(leader, machines, flags = [], root = undefined) {
+  async startSites(leader, machines, flags = [], root = undefined, isProbed = false) {
     const env = { SEEDLING_APP_SIGNERS: join(this.folder, 'app-signers') };
     const sites = machines.map((machine) => {
       const placed = newFolder();
@@ -69,6 +69,7 @@ export class Kiosk {
       const node = new FieldNode({ ...machine, enter: [...machine.enter, ...mounting] }, false, {
         root,
         env,
+        isProbed,
       });
       return Object.assign(node, { placed });
     });
@@ -87,8 +88,8 @@ export function plainNode(machine, root, isProbed = false) {
   });
 }
 
-export async function startLeader(machine, root) {
-  const leader = plainNode(machine, root);
+export async function startLeader(machine, root, isProbed = false) {
+  const leader = plainNode(machine, root, isProbed);
   await leader.start(listening);
   await leader.ask('grove', 'init');
   return leader;

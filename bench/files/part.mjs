@@ -1,6 +1,12 @@
 /** `part.mjs NAME SETTINGS`, as the first process of its own namespaces: prints the figures of one part as JSON. All its programs end with it. */
 import { openInternet } from '../field/internet.mjs';
-import { measureHubTurns, measureNoise, measureReleases, measureValue } from './differences.mjs';
+import {
+  measureBatches,
+  measureHubTurns,
+  measureNoise,
+  measureReleases,
+  measureValue,
+} from './differences.mjs';
 import { measureDump } from './dump.mjs';
 import { measureLoopback } from './loopback.mjs';
 import { measureManyChanged, measureManyFiles } from './many.mjs';
@@ -31,10 +37,12 @@ const parts = {
   site: measureReleases,
   modules: measureReleases,
   pnpm: measureReleases,
+  python: measureReleases,
   image: measureReleases,
   upgrade: measureReleases,
   noise: measureNoise,
   'hub-turns': measureHubTurns,
+  batches: measureBatches,
   value: measureValue,
   dump: measureDump,
   'clean-dump': measureDump,

@@ -1,7 +1,16 @@
 /** Two consecutive releases of real software, built while the benchmark still has a network, and cached for later runs. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { newFolder } from './kiosk.mjs';
 
@@ -54,6 +63,11 @@ const makers = {
     const wanted = [...libraries, ...patched(number), `typescript@5.5.${3 + number}`];
     const flags = ['--ignore-scripts', `--store-dir=${join(cache, 'pnpm-store')}`];
     run(folder, [join(fromNpm(['pnpm@9.15.9']), '.bin/pnpm'), 'add', ...flags, ...wanted]);
+  },
+  python: (folder, number) => {
+    const programs = fromConda(`django=5.2.${8 + number}`);
+    const [django] = globSync(join(programs, '../lib/python3.*/site-packages/django'));
+    cpSync(django, folder, { recursive: true, filter: (path) => basename(path) !== '__pycache__' });
   },
   // `docker save` sorts the layers by their hashes, so a rebuilt layer gets another place.
   image: (folder, number) => {

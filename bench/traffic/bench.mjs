@@ -1,21 +1,65 @@
 /**
- * Traffic: what the nodes of a group send while nothing is published. The groups of all systems and sizes are idle at the same
- * time, each in a network namespace of its own, whose counter has every byte.
+ * Traffic: what the nodes of a group send while nothing is published, and for one changed value. The groups of all systems and sizes are
+ * idle at the same time, each in a network namespace of its own, whose counter has every byte.
  */
+import { fileURLToPath } from 'node:url';
+import { lackOfNamespaces, runPart } from '../field/bench.mjs';
 import { startCluster, stopCluster } from '../group/cluster.mjs';
-import { released } from '../lib/builds.mjs';
-import { figure, table } from '../lib/report.mjs';
+import { noWorse, released } from '../lib/builds.mjs';
+import { figure, table, verdict } from '../lib/report.mjs';
 import { sleep } from '../lib/time.mjs';
 import { openNamespace, whyNoNamespace } from '../network/namespace.mjs';
 
 const dayMs = 24 * 60 * 60_000;
+const program = fileURLToPath(new URL('changes.mjs', import.meta.url));
+const benches = {
+  idle: benchIdle,
+  change: (settings) =>
+    benchChanges('change', settings, 'IP bytes for one value (KB)', 0.45, [
+      'A change lasts until the next one, with its hellos, reports and keep-alives. The figures are medians.',
+    ]),
+  hub: (settings) => benchChanges('hub', settings, 'processor time for one value (ms)', noWorse, []),
+};
 
-/** Takes the settings of the group and of this bench, and returns a section of the report. */
-export async function benchTraffic(settings, log) {
-  const title = 'Traffic of an idle group';
+/** Takes the settings of the group and of this bench, and the names of the parts if not all. Returns a section of the report. */
+export async function benchTraffic(settings, log, parts = Object.keys(benches)) {
+  if (parts.some((part) => !(part in benches)))
+    throw new Error(`the parts are: ${Object.keys(benches).join(', ')}`);
+  const section = { title: 'Traffic', tables: [], notes: [], data: {} };
+  for (const part of parts) {
+    log(`traffic: ${part}`);
+    const { tables = [], notes, data = null } = await benches[part](settings, log);
+    section.tables.push(...tables);
+    section.notes.push(...notes);
+    section.data[part] = data;
+  }
+  return section;
+}
+
+/** Runs a part of `changes.mjs`. `atMost`: the target for each case, as a share of the release's figure. */
+async function benchChanges(part, settings, heading, atMost, notes) {
+  const lack = lackOfNamespaces();
+  if (lack !== null) return { notes: [`Left out: ${part}. It needs ${lack}`] };
+  const data = await runPart(part, settings[part], program);
+  if (data === null) {
+    process.exitCode = 1;
+    return { notes: [`Failed: ${part}.`] };
+  }
+  const rows = Object.entries(data).map(([name, { grove, [released]: earlier }]) => [
+    name,
+    ...[earlier, grove, grove / earlier].map(figure),
+    verdict(grove / earlier, { atMost }),
+  ]);
+  return {
+    tables: [table([heading, released, 'grove', `grove ÷ ${released}`, 'target'], rows)],
+    notes,
+    data,
+  };
+}
+
+async function benchIdle(settings, log) {
   const reason = whyNoNamespace();
-  if (reason !== null)
-    return { title, tables: [], notes: [`Left out. It needs a network namespace: ${reason}`], data: [] };
+  if (reason !== null) return { notes: [`Left out: idle. It needs a network namespace: ${reason}`] };
   const groups = [];
   const failures = [];
   try {
@@ -41,7 +85,6 @@ export async function benchTraffic(settings, log) {
       return { system, size, megabytesADay: (bytes * dayMs) / settings.idleMs / size / 1e6 };
     });
     return {
-      title,
       tables: [trafficTable(sent, settings)],
       notes: [
         `What one node sends, on average over ${settings.idleMs / 60_000} minutes in which nothing is published.`,
