@@ -96,6 +96,15 @@ it("a program's repeated error is shown once", async () => {
   expect((await run('trial', false)).match(/no table/g)).toHaveLength(1);
 });
 
+it('`rollout` shows what a command has printed that asks for a later try', async () => {
+  await install(shops[0], { tell_leader: true });
+  shops[0].hooks.manner = ({ environment: { PARAM_VALUE } }) =>
+    PARAM_VALUE === 'bad' ? { exitCode: 75, output: 'restore the data first' } : {};
+  await run('set release bad');
+  node.grove.advance(3_000);
+  expect(await run('rollout', false)).toMatch(/exited with 75\n {4}\| restore the data first\n/);
+});
+
 it('the reason of a paused trial is shown once', async () => {
   await shops[0].crash();
   await run('set release 2 --try-on shop-1 --bake 1s --accept untried');

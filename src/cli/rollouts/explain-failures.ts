@@ -73,6 +73,19 @@ export async function noteProgramError(
   return told;
 }
 
+/** What the program printed on the first member of each failure. It may be the only place that says what to do. */
+export async function programErrors(context: CommandContext, { brief, is_complete }: RolloutAnswer) {
+  const errors = new Map<SharedFailure, string>();
+  // Only the leader can read the outputs.
+  if (!is_complete || context.io.signal?.aborted) return errors;
+  for (const failure of brief?.failures ?? []) {
+    const [member] = failure.members;
+    if (member !== undefined && !meaningOf(failure).isRefusal)
+      errors.set(failure, await toldOutput(context, failure, member.fingerprint, undefined));
+  }
+  return errors;
+}
+
 function failuresOn(labels: readonly string[], failures: readonly SharedFailure[]) {
   return failures.flatMap((failure) =>
     failure.members.filter(({ label }) => labels.includes(label)).map((member) => ({ failure, member })),
