@@ -101,11 +101,12 @@ export async function tryRestore(site, image, repository) {
   say("the guide's steps bring the rows back, and the dead machine's snapshots outlive new backups");
 
   const exposed = /could read [^:]*backup-password/;
-  assert.match(await office.run('seedling-ctl status'), exposed);
+  const status = async () => (await office.attempt('seedling-ctl status')).output;
+  assert.match(await status(), exposed);
   const early = await office.attempt('echo N0t-added-to-it | seedling-ctl set backup-password - --wait');
   assert.match(early.output, /failed on clinic-7, and was undone/);
-  assert.match((await office.attempt('seedling-ctl status')).output, exposed);
+  assert.match(await status(), exposed);
   await office.run(page.take('to change the password'));
-  assert.doesNotMatch(await office.run('seedling-ctl status'), exposed);
+  assert.doesNotMatch(await status(), exposed);
   say('the advice to change the password stays until the site has taken a new one');
 }

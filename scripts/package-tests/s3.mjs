@@ -24,7 +24,7 @@ export async function serveS3(server, label) {
   server.write(`${label}.key`, `${key}\n`);
   await server.run(`mkdir -p /srv/s3/backups
     openssl req -x509 -newkey rsa:2048 -nodes -keyout s3.key -out s3.crt -subj /CN=${name} -addext subjectAltName=DNS:${name}
-    systemd-run --unit s3 --same-dir /root/rclone serve s3 /srv/s3 --addr :443 --cert s3.crt --key s3.key --auth-key ${keyId},${key}`);
+    systemd-run --unit s3 --same-dir "$PWD/rclone" serve s3 /srv/s3 --addr :443 --cert s3.crt --key s3.key --auth-key ${keyId},${key}`);
   await server.shows('ss -Hltn sport = 443', /LISTEN/);
 }
 

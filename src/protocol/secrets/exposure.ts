@@ -23,6 +23,16 @@ export interface Exposure {
   readonly role?: { readonly heldAtSeq: number; readonly endedAtSeq: number };
 }
 
+/** An app on a member that does not run with the present value of the secret `name`. */
+export interface AwaitedSecret {
+  readonly fingerprint: string;
+  readonly label: string;
+  readonly app: string;
+  readonly name: string;
+  /** A version with the value that the app runs with instead; null when the app has never worked. */
+  readonly runsSeq: number | null;
+}
+
 /** The secrets of all levels by their place, which also has the secret under trial. The key of the grove's secret is its name. */
 export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
   return groupedBy<SealedValue, string>([...secretsOf(payload), ...levelSecrets(payload)], secretKey);

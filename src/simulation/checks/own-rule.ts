@@ -3,10 +3,11 @@
  * kept apart from its own: a rule that fails must not change the run.
  */
 import { errorText } from '../../protocol/index.ts';
-import type { NodeHolding, Watched } from '../index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { rounded } from '../world/spread.ts';
 import type { Check, Violation, World } from '../world/world.ts';
+
+type Watched = ReturnType<typeof holdingOf> & { readonly node: number; readonly at: number };
 
 const violationsMax = 20;
 
@@ -51,7 +52,7 @@ export class OwnRule implements Check {
 }
 
 /** The version on the node's disk, and its own values in that version. */
-export function holdingOf({ onDisk, store }: SimulatedNode): NodeHolding {
+export function holdingOf({ onDisk, store }: SimulatedNode) {
   return {
     seq: onDisk?.seq ?? null,
     params: Object.fromEntries(store.params().map(({ name, value }) => [name, value])),

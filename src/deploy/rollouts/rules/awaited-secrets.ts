@@ -1,32 +1,34 @@
 /** Finds the apps that do not run with the present value of a secret, by their members' last reports. */
-import { blamesAny, mayFollow, troublesOf } from '../../deploy/rules.ts';
 import {
+  type AwaitedSecret,
   isSealed,
   type KnownReport,
   type ListedApp,
   listedAppsOf,
   meaningOf,
+  memoized,
+  secretsByKey,
   valuesOf,
-} from '../../protocol/index.ts';
-import type { Payload, SealedValue } from '../../protocol/types.ts';
+} from '../../../protocol/index.ts';
+import type { Payload, SealedValue } from '../../../protocol/types.ts';
+import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
+import { blamesAny, troublesOf } from './app-troubles.ts';
 
-export type ReportOf = (fingerprint: string) => KnownReport | undefined;
-
-export interface AwaitedSecret {
-  readonly fingerprint: string;
-  readonly label: string;
-  readonly app: string;
-  readonly name: string;
-  /** A version with the value that the app runs with instead; null when the app has never worked. */
-  readonly runsSeq: number | null;
-}
-
-export function awaitedSecrets(payload: Payload, reportOf: ReportOf): readonly AwaitedSecret[] {
+export function awaitedSecrets(
+  payload: Payload,
+  reportOf: (fingerprint: string) => KnownReport | undefined,
+): readonly AwaitedSecret[] {
+  const newestSeq = newestSecretSeq(payload);
+  if (newestSeq === 0) return [];
   return payload.members.flatMap(({ fp: fingerprint, label }) => {
     const known = reportOf(fingerprint);
-    const apps = (known && listedAppsOf(known.report)?.apps) ?? [];
-    const behind = apps.filter(({ state, seq }) => state !== 'running' || (seq ?? Infinity) < payload.seq);
-    if (known === undefined || behind.length === 0) return [];
+    if (known === undefined) return [];
+    const { report } = known;
+    // Reading the lists of thousands of members would slow down every `status`.
+    if (report.seq >= newestSeq && report.apps.failing + report.apps.waiting === 0) return [];
+    const apps = listedAppsOf(report)?.apps ?? [];
+    const behind = apps.filter(({ state, seq }) => state !== 'running' || (seq ?? Infinity) < newestSeq);
+    if (behind.length === 0) return [];
     const secrets = valuesOf(payload, fingerprint).flatMap((value) => (isSealed(value) ? value : []));
     return behind.flatMap((listed) =>
       secrets.flatMap((secret) => {
@@ -39,6 +41,10 @@ export function awaitedSecrets(payload: Payload, reportOf: ReportOf): readonly A
     );
   });
 }
+
+const newestSecretSeq = memoized((payload: Payload) =>
+  [...secretsByKey(payload).values()].flat().reduce((newest, { seq }) => Math.max(newest, seq), 0),
+);
 
 /** An app's listed version also counts a value on probation, and a later value that the app took after it had undone the secret. */
 function versionInForce({ report, passedSeq = 0 }: KnownReport, listed: ListedApp, secret: SealedValue) {
