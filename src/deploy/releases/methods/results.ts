@@ -2,8 +2,7 @@
 import type { AskedBy, HistoryEntry, ValueSource } from '../../../operator/index.ts';
 import type { HistoryChange } from '../../../protocol/types.ts';
 import type { JudgedRelease, Release } from '../../apps/methods/fleet-results.ts';
-import type { Published } from '../../rollouts/methods/publish/results.ts';
-import type { Answered } from '../../rollouts/methods/wait/noted-answers.ts';
+import type { Answered, Published } from '../../rollouts/methods/publish/results.ts';
 
 export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
   readonly changes: readonly ListedChange[];

@@ -1,14 +1,9 @@
 /** The values that a request is about. One that publishes nothing is judged by them, so that repeating a failed request does not succeed. */
-import type { AnswerOf, RequestOf } from '../../../../daemon/methods/index.ts';
 import { paramOfApp } from '../../../../protocol/index.ts';
+import type { RolledBack } from '../../../releases/methods/results.ts';
+import type { AskedValue, Published } from '../publish/results.ts';
 
-/** `on` is as the request has it: a group, a label or a fingerprint. */
-export type AskedValue = { readonly name: string; readonly on?: string };
 type GivenValue = { readonly name: string; readonly on?: string | undefined };
-
-type Params = RequestOf<'/grove/params/set'> &
-  RequestOf<'/grove/params/apply'> &
-  RequestOf<'/grove/rollback'>;
 
 /** Undefined for a method that names no values. */
 export function askedValues(
@@ -16,8 +11,8 @@ export function askedValues(
   params: object,
   answer: object,
 ): readonly AskedValue[] | undefined {
-  const { name = '', on, app = '' } = params as Partial<Params>;
-  const { place } = answer as Partial<AnswerOf<'/grove/rollback'>>;
+  const { name = '', on, app = '' } = params as Partial<GivenValue & { app: string }>;
+  const { place } = answer as Partial<RolledBack>;
   if (method === '/grove/params/set') return [askedValue({ name, on })];
   if (method === '/grove/rollback')
     return [askedValue({ name: paramOfApp(app), on: place?.member?.fingerprint ?? place?.group })];
@@ -27,7 +22,7 @@ export function askedValues(
 /** The values that a file sets or unsets, without those that the leader has left out. */
 export function appliedValues(
   { set, unset }: { readonly set?: readonly GivenValue[]; readonly unset?: readonly (string | GivenValue)[] },
-  { left_out = [] }: Pick<AnswerOf<'/grove/params/apply'>, 'left_out'>,
+  { left_out = [] }: Pick<Published, 'left_out'>,
 ): readonly AskedValue[] {
   return [...(set ?? []), ...(unset ?? [])]
     .map((one) => askedValue(typeof one === 'string' ? { name: one } : one))

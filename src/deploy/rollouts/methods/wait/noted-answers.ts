@@ -8,15 +8,8 @@ import { whenStoreFails } from '../../../../../actors/index.ts';
 import { declareNote } from '../../../../ports/index.ts';
 import type { Refusal, Result } from '../../../../protocol/types.ts';
 import type { DeployCall, DeployView } from '../../../method.ts';
-import type { Published } from '../publish/results.ts';
-import { type AskedValue, askedValues } from './asked-values.ts';
-
-export interface Answered extends Pick<Published, 'trial' | 'first_values_seq' | 'left_out'> {
-  /** The values of a request that this version asks members to try again. */
-  readonly values?: readonly AskedValue[];
-  /** The values of later requests that published nothing, and so got this number. `all`: they are too many to list, or unknown. */
-  readonly repeated?: readonly AskedValue[] | 'all';
-}
+import type { Answered, AskedValue, Published } from '../publish/results.ts';
+import { askedValues } from './asked-values.ts';
 
 const answeredNote = declareNote<readonly (readonly [seq: number, Answered])[]>('answered', []);
 const versionsMax = 32;
