@@ -338,7 +338,7 @@ export function leaving(store: () => DeployStore): void {
       forkEvidence: [],
       refused: [],
       events: [event(1)],
-      audit: [audit],
+      audit: [{ ...audit, id: 1 }],
     });
   });
 

@@ -43,8 +43,13 @@ describe('the roles of keys', () => {
 
   // g[verify run.recorded]
   it('only an admin reads the words of a run, also in a line of 0.15.0, and `audit` pages through all lines', async () => {
-    const line = { at: '2026-05-07T12:00:00Z', actor: { kind: 'ctl', id: 'x', display: 'x' }, method: 'run' } as const;
-    for (let count = 0; count < 1_100; count += 1) node.served.store.appendAudit({ ...line, summary: `["secret"]\nas ${count}` });
+    const line = {
+      at: '2026-05-07T12:00:00Z',
+      actor: { kind: 'ctl', id: 'x', display: 'x' },
+      method: 'run',
+    } as const;
+    for (let count = 0; count < 1_100; count += 1)
+      node.served.store.appendAudit({ ...line, summary: `["secret"]\nas ${count}` });
     node.served.store.appendAudit({ ...line, summary: '["mysql","-psecret"] as root' });
     const seen = JSON.stringify(await (await connectAs('publish')).request('/server/audit'));
     expect(seen).toMatch(/^(?!.*secret).*"a command".*"a command as 1099"/);

@@ -4,13 +4,16 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
+import { runCtl } from '../../src/cli/index.ts';
 import { shellWord } from '../../src/protocol/index.ts';
 import { helperPlace, ownUser } from '../deploy/helper/helper-fixture.ts';
-import { unpackReleased } from '../released/program.ts';
-import { createPlace, ctlProgram, deadlineMs } from './support.ts';
+import { releasedCommandLine, unpackReleased } from '../released/program.ts';
+import { createPlace, ctlProgram, type Daemon, deadlineMs } from './support.ts';
 
-async function star({ isHubOld = false } = {}) {
+/** With `release`, the hub and the site run the previous release, and report this number. */
+async function star(release?: string) {
   const place = createPlace();
   onTestFinished(() => place.clear());
   const helpers = helperPlace();
@@ -18,11 +21,18 @@ async function star({ isHubOld = false } = {}) {
   execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', at('key')]);
   writeFileSync(helpers.signers, `me ${readFileSync(at('key.pub'))}`, { mode: 0o644 });
   writeFileSync(at('allow-run'), '', { mode: 0o644 });
-  const program = isHubOld && { program: unpackReleased(place.directory('released')) };
+  const program = release === undefined ? {} : { program: unpackReleased(place.directory('released')) };
+  const manifest = join(place.directory('released'), 'package.json');
+  if (release !== undefined)
+    writeFileSync(
+      manifest,
+      JSON.stringify({ ...JSON.parse(readFileSync(manifest, 'utf8')), version: release }),
+    );
   const [office, hub, site] = await Promise.all([
     place.start('office', { env: { SEEDLING_HELPER: helpers.start() } }),
     place.start('hub', { listen: ['127.0.0.1:0', '[::1]:0'], ...program }),
     place.start('site', {
+      ...program,
       listen: ['[::1]:0'],
       argv: ['--log-level', 'debug'],
       env: { SEEDLING_HELPER: helpers.start(), SEEDLING_APP_SIGNERS: helpers.signers },
@@ -31,8 +41,12 @@ async function star({ isHubOld = false } = {}) {
   await office.ask('init', '--label', 'office');
   await office.ask('invite', hub.fingerprint, 'hub');
   await office.ask('invite', site.fingerprint, 'site');
-  await hub.ask('join', office.listening[0], office.fingerprint, office.fingerprint);
-  await site.ask('join', hub.listening[1] ?? '', hub.fingerprint, office.fingerprint);
+  const theirCtl = release === undefined ? runCtl : releasedCommandLine(place.directory('released'));
+  const io = { stdout: { write: () => {} }, stderr: process.stderr, stdin: Readable.from([]), env: {} };
+  const joinAt = ({ dataDir }: Daemon, address: string, { fingerprint }: Daemon) =>
+    theirCtl(['--data-dir', dataDir, '--json', 'join', address, fingerprint, office.fingerprint], io);
+  expect(await joinAt(hub, office.listening[0], office)).toBe(0);
+  expect(await joinAt(site, hub.listening[1] ?? '', hub)).toBe(0);
   await office.ask('set', 'greeting', 'first', '--wait', '--all');
 
   const environment = { ...process.env, XDG_STATE_HOME: place.directory('state') };
@@ -229,9 +243,19 @@ it('a transfer resumes after the hub was killed and the leader restarted, and th
   expect([code, stderr, bytes.equals(dump), readFileSync(at('runs'), 'utf8')]).toEqual([0, '', true, '\n']);
 }, 240_000);
 
+it('runs on a site of the previous release, which refuses a time-out', async () => {
+  const { at, words, start } = await star('0.15.0');
+  expect(await start(words('site', 'touch ran', '--timeout', '1m'))).toMatchObject({
+    code: 255,
+    stderr: expect.stringContaining('does not know --timeout: upgrade it'),
+  });
+  expect(existsSync(at('ran'))).toBe(false);
+  expect(await start(words('site', 'echo here'))).toMatchObject({ code: 0, stdout: 'here\n' });
+});
+
 // g[verify run.too-old]
-it('names a hub of the previous release, and runs nothing behind it', async () => {
-  const { at, words, start } = await star({ isHubOld: true });
+it('names a hub that reports a release without run, and runs nothing behind it', async () => {
+  const { at, words, start } = await star('0.14.0');
   expect(await start(words('site', 'touch ran'))).toMatchObject({
     code: 255,
     stderr: expect.stringMatching(/did not run: hub has Grove 0\.14\.0, which is too old/),
