@@ -33,12 +33,17 @@ export function refuseNotJoined(plan: Plan, accepting: Accepting, name: string |
   );
 }
 
-export function notJoinedNotes({ notJoined }: Plan): readonly string[] {
+/** Names the sites that have not joined, and the machines that stay in their tokens' groups. */
+export function siteNotes({ notJoined, unnamedOfTokens }: Plan): readonly string[] {
   const sites =
     notJoined.length === 1
       ? '1 site has not joined yet, and is'
       : `${notJoined.length} sites have not joined yet, and are`;
-  return notJoined.length === 0 ? [] : [`${sites} left out: ${someOf(notJoined)}.`];
+  const stay = `A machine stays in its token's groups until the file names it: ${labelsOf(unnamedOfTokens)}.`;
+  return [
+    ...(notJoined.length === 0 ? [] : [`${sites} left out: ${someOf(notJoined)}.`]),
+    ...(unnamedOfTokens.length === 0 ? [] : [stay]),
+  ];
 }
 
 /** A closed site is still a member, and cannot confirm the loss of its values. Null if the file drops no member. */

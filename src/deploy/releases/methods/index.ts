@@ -1,8 +1,10 @@
 /** The methods of releases: the history, and the ways back. */
 
 import * as z from 'zod';
+import { fileRecordAt } from '../../../../actors/index.ts';
 import { result, wantedVersion } from '../../../operator/index.ts';
 import { paramNameSchema } from '../../../operator/schemas.ts';
+import type { FileGroups } from '../../../settings/index.ts';
 import type { Release } from '../../apps/methods/fleet-results.ts';
 import { method } from '../../method.ts';
 import { revertParams, rollbackParams, undoParams } from '../../rollouts/methods/publish/params.ts';
@@ -33,6 +35,18 @@ export const releasesMethods = {
     run: async ({ node }, { app }) => {
       const current = wantedVersion(node);
       return current.ok ? { ok: true, value: { app, releases: await releasesOf(node, app) } } : current;
+    },
+  }),
+  /** The groups that tables have filled, and the machines of tokens that no params file has named. */
+  '/grove/file-groups': method({
+    role: 'read',
+    paged: 'joined',
+    result: result<FileGroups>(),
+    run: ({ node }) => {
+      const current = wantedVersion(node);
+      if (!current.ok) return current;
+      const { joined, tabled } = fileRecordAt(node.store, current.value);
+      return { ok: true, value: { joined, tabled } };
     },
   }),
   /** Publishes the values of an earlier version again. Changing groups needs `admin`. */

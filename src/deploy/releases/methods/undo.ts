@@ -153,7 +153,7 @@ async function undo(call: DeployCaller, current: Payload, seq: number, options: 
   }
   const renamed = renameBetween(before.value, after.value);
   if (renamed !== null && current.groups?.some(({ name }) => name === renamed.to))
-    return renameGroup(call, { ...options, group: renamed.to, name: renamed.from });
+    return renameGroup(call, { ...options, group: renamed.to, name: renamed.from }, true);
   return undoSettings(call, { before: before.value, after: after.value, current }, options);
 }
 

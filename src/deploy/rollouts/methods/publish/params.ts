@@ -70,6 +70,7 @@ export const applyParams = () =>
     ).optional(),
     groups: listOf(z.strictObject({ name: labelSchema, members: listOf(nameSchema) })).optional(),
     prune: z.boolean().optional(),
+    named: z.strictObject({ members: listOf(nameSchema), groups: listOf(labelSchema) }).optional(),
     ...uploadShape(),
     ...settingsOptions,
   });

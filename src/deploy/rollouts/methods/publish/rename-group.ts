@@ -13,6 +13,7 @@ import type { Published } from './results.ts';
 export async function renameGroup(
   call: DeployCaller,
   request: ParsedBy<typeof renameGroupParams>,
+  isUndo = false,
 ): Promise<Result<Published, Refusal>> {
   const version = wantedVersion(call.node);
   if (!version.ok) return version;
@@ -43,6 +44,7 @@ export async function renameGroup(
   const edit: SettingsEdit = {
     groups: [{ name: to, add: current.groups?.find(({ name }) => name === from)?.members ?? [], remove: [] }],
     dropGroups: [from],
+    renames: { from, to, isUndo },
     unset: values.map(placeOf),
     set: values.flatMap((value) => (isSealed(value) ? [] : [{ ...value, on: to }])),
     secrets: secrets.map(({ name, kind }) => ({ name, kind, on: to })),
