@@ -247,3 +247,12 @@ it('takes back the warning of a cancelled recovery key when the next key is crea
   await page.getByText('The grove has a recovery key, as of').waitFor();
   expect(await page.locator('.notice').count()).toBe(1);
 });
+
+it('advises a button, and no command, for replacing a member that is off', async ({ place, browser }) => {
+  const [leader, member] = await growGrove(place, ['office', 'shop']);
+  await member.stop();
+  const page = await browser.open(leader);
+  await button(page, 'Invite the new machine…').click();
+  await page.getByRole('dialog').getByText('shop is the label of another machine').waitFor();
+  expect(await page.locator('.standing').textContent()).not.toContain('seedling-ctl');
+});

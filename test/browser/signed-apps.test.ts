@@ -106,6 +106,8 @@ it('tells deploys, rollbacks and trials apart in the newest versions', async ({ 
   await release('shop', 'First');
   await release('shop', 'Roll shop back in name only');
   await says('shop deployed: Roll shop back in name only');
+  await leader.ask('restart', 'shop', '--on', 'site-1');
+  await says('Restart of shop on site-1');
   await leader.ask('apps', 'rollback', 'shop', '--message', 'Too slow');
   await says('shop rolled back: Too slow');
   await release('shop', 'Third');
@@ -118,8 +120,6 @@ it('tells deploys, rollbacks and trials apart in the newest versions', async ({ 
   await says('Trial started; till tried: New');
   await leader.ask('trial', 'promote', '--accept=not-passed');
   await says('Trial promoted; till deployed: New');
-  await leader.ask('restart', 'till', '--on', 'site-1');
-  await says('Restart of till on site-1');
   await leader.ask('set', 'app-till', '', '--on', 'site-1', '--accept=holding');
   await says('till turned off');
   await leader.ask('unset', 'app-till', '--on', 'site-1', '--accept=holding');

@@ -1,6 +1,6 @@
 /** The table of apps, and its rows for one app on one member: its state, what it runs, and why it fails. */
 import { Opens } from '../parts/opens.tsx';
-import { capitalised } from '../parts/sentence.tsx';
+import { capitalised, opened, WithCommands } from '../parts/sentence.tsx';
 import '../styles/fleet.css';
 import type { ComponentChildren } from 'preact';
 import {
@@ -102,7 +102,11 @@ export function AppLine({ app: shown, member, status, children }: AppLineProps) 
       {isExplained && (
         <tr>
           <td colSpan={4} class="app-reason">
-            {reason !== null && <p>{reasonWithRelease(reason, running)}</p>}
+            {reason !== null && (
+              <p>
+                <WithCommands text={opened(reasonWithRelease(reason, running))} />
+              </p>
+            )}
             {cause_seq !== undefined && (
               <p class="faint">
                 The likely cause is {cause_seq === definition?.seq ? 'release' : 'version'} {cause_seq}.

@@ -80,8 +80,8 @@ const controls: { readonly [command: string]: MakeControl } = {
   'grove leave': () => open('Leave the grove', '/grove/leave', { kind: 'leave' }),
   'grove accept-jump': () => open('Take that version', '/grove/accept-jump', { kind: 'accept-jump' }),
   'grove invite': ([name, , flag], about) => {
-    // A replacement needs the fingerprint of the new machine, so its command stays text.
-    if (flag === '--replace') return null;
+    if (flag === '--replace')
+      return open('Invite the new machine', '/grove/invite', { kind: 'invite', label: about?.label });
     return name === undefined
       ? open('Add machines', '/grove/token/create', { kind: 'add-machines' })
       : ofMember(name, about, 'invitation', 'Show its invite', '/grove/invite');
@@ -107,6 +107,8 @@ const controls: { readonly [command: string]: MakeControl } = {
       { hash },
       'Everything stays as it is now, and the problem ends.',
     ),
+  'grove hand-over': () => link('a hand-over', 'members'),
+  'grove apply': () => link('“Apply a file…”', 'params'),
   'grove history': () => link('the history', 'history'),
   'grove members': () => link('the members', 'members'),
   'grove peers': () => link('the members', 'members'),
@@ -114,6 +116,7 @@ const controls: { readonly [command: string]: MakeControl } = {
   'grove group add': () => link('add', 'members'),
   'grove group remove': () => link('remove', 'members'),
   'grove trial': () => link('Open the trial', 'params'),
+  'grove trial widen': () => link('widen the trial', 'params'),
   'grove trial promote': () =>
     step('Promote', 'promote', 'Every member gets the tried values, in a new version.'),
   'grove trial abort': () =>

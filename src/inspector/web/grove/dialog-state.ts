@@ -45,8 +45,9 @@ export type OpenDialog =
       readonly params: { readonly [name: string]: Json };
     }
   | {
-      readonly kind: 'init' | 'join' | 'join-instead' | 'leave' | 'accept-jump' | 'invite';
+      readonly kind: 'init' | 'join' | 'join-instead' | 'leave' | 'accept-jump';
     }
+  | { readonly kind: 'invite'; readonly label?: string | undefined }
   | { readonly kind: 'rename' | 'invitation' | 'add-address'; readonly member: Member };
 
 export const openDialog = signal<OpenDialog | null>(null);

@@ -61,7 +61,7 @@ function dialogOf(open: OpenDialog) {
     case 'accept-jump':
       return <AcceptJumpDialog />;
     case 'invite':
-      return <InviteDialog />;
+      return <InviteDialog replaced={open.label} />;
     case 'invitation':
       return <InvitationDialog member={open.member} />;
     case 'add-address':

@@ -17,10 +17,9 @@ import { LabelField, useReplacement } from './label-field.tsx';
 
 type Invited = ResultOf<'/grove/invite'>;
 
-const nothing = { fingerprint: '', label: '' };
-
-export function InviteDialog() {
-  const draft = useDraft('invite', nothing);
+/** `replaced`: the label of the member whose place the new machine is to take. */
+export function InviteDialog({ replaced = '' }: { readonly replaced?: string | undefined }) {
+  const draft = useDraft(`invite ${replaced}`, { fingerprint: '', label: replaced });
   const { fingerprint, label } = draft.typed;
   const [invited, setInvited] = useState<Invited | null>(null);
   const replacement = useReplacement(fingerprint, label);

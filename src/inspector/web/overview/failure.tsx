@@ -8,7 +8,7 @@ import { Advice } from '../grove/advice.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { MemberLink } from '../parts/member-link.tsx';
-import { capitalised, WithCommands } from '../parts/sentence.tsx';
+import { capitalised, opened, WithCommands } from '../parts/sentence.tsx';
 
 export function Failure({
   failure,
@@ -27,7 +27,7 @@ export function Failure({
       </p>
       <dl>
         <Fact name="Cause">
-          <WithCommands text={cause} />
+          <WithCommands text={opened(cause)} />
           {hasDetails && first && <Printed failure={failure} member={first} />}
         </Fact>
         <Fact name="Next">

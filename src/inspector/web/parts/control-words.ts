@@ -44,7 +44,10 @@ const listing = new RegExp(
 );
 
 export function withViews(text: string): string {
-  return text.replace(listing, (_found, command: string) => `“${views[command]}”`);
+  // The dialog that promotes a trial has a button for this guard.
+  return text
+    .replace(' with `--accept not-passed`', '')
+    .replace(listing, (_found, command: string) => `“${views[command]}”`);
 }
 
 /** Whole commands and quoted values are matched too, so that the options in them stay. */

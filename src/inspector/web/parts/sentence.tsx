@@ -13,12 +13,13 @@ export function withFullStop(text: string): string {
 
 /** The words with which messages begin. Any other first word is a name, such as `db-password`, and keeps its case. */
 const openingWords = `a after all an another both cannot could each every give if it its more neither no nobody none not nothing one only
-  other several some that the there these this those too when with without accepting joining leaving publishing`;
-const opening = new RegExp(`^(?:(?:${openingWords.split(/\s+/).join('|')}) |(?:version|trial|line) \\d)`);
+  other several some that the there these this those too when with without accepting joining leaving publishing undid`;
+const opening = new RegExp(`^(?:(?:${openingWords.split(/\s+/).join('|')}) |(?:version|trial) \\d)`);
 
 /** Begins a message with a capital, unless it begins with a name. */
 export function opened(text: string): string {
-  return opening.test(text) ? capitalised(text) : text;
+  // The mistakes of a file have a line each.
+  return (opening.test(text) ? capitalised(text) : text).replace(/^line (?=\d)/gm, 'Line ');
 }
 
 /** For texts that never begin with a name, such as `next`. */
@@ -33,9 +34,9 @@ const commandWords = `seedling-ctl seedlingd sysctl systemctl journalctl apply a
   init reload sudo apt-mark base64 chmod dpkg git openssl touch confirm install keep mode never owner prepare render repositories source
   sources suite template_file user`;
 
-/** A command, a flag or a field with its value in backticks. Any other backtick belongs to a label or a value, and stays. */
+/** A command, a flag, a field or a field's refused value in backticks. Any other backtick belongs to a label or a value, and stays. */
 const command = new RegExp(
-  `(?<![\\p{L}\\p{N}])\`((?:(?:${commandWords.split(/\s+/).join('|')})(?= |\`)|--|\\w+:)[^\`]*)\``,
+  `(?<![\\p{L}\\p{N}])\`((?:(?:${commandWords.split(/\s+/).join('|')})(?= |\`)|--|\\w+:|(?<=\\(it is \`))[^\`]*)\``,
   'u',
 );
 
