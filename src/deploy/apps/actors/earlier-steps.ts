@@ -8,7 +8,7 @@
 import type { Needs } from '../../actors/resources.ts';
 import type { AppRow, AppStore } from '../../ports.ts';
 import { type AppDefinition, isAtRest, isAwaited } from '../rules/index.ts';
-import { earlierApps } from './app-order.ts';
+import { earlierApps } from './earlier-apps.ts';
 
 type StepNeeds = Needs<'pace' | 'files', 'store' | 'clock'>;
 
