@@ -25,6 +25,15 @@ describe('a param', () => {
       'cache-2-key',
       's3object-key',
     ].map((name) => [name, 'x', `a secret, by its name ${name}`]),
+    ...[
+      'Authorization: Bearer tR7vq2Lm9x',
+      '{"Authorization": "Basic c2hvcDp0Ujd2"}',
+      'Bearer tR7vq2Lm9x',
+      'curl -u user:password https://example.org',
+      "curl -fsS https://example.org/?a=1&b=2 --user 'shop:tR7vq2'",
+    ].map((value) => ['hook', value, 'the credentials of a request']),
+    ['link', 'https://example.org/?token={token}&password=hunter2', 'a password'],
+    ['db-password', '4.50', 'a secret, by its name db-password'],
     ['shop-env', 'PORT=80\nDB_PASSWORD=hunter2\n', 'a password'],
     ['compose', 'environment:\n  - DB_PASSWORD=hunter2\n', 'a password'],
     ['unit', '[Service]\nEnvironment="PGPASSWORD=hunter2"\n', 'a password'],
@@ -83,11 +92,17 @@ describe('a param', () => {
     ['deploy-key', '/keys/id_ed25519'],
     ['jwt-key', '-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEA'],
     ['broker', 'amqp://app@mq.example:5672'],
+    ['link', 'https://example.org/reset?token={token}'],
+    ['link', 'https://example.org/?token={accessToken}&page=2'],
+    ['day-pass', '4.50'],
+    ['prices', 'day-pass=4.50\nweek-pass=20.00;single=2'],
+    ['hook', 'curl -u shop:$PASSWORD -H "Authorization: Bearer {token}" https://example.org'],
+    ['hook', 'curl -O https://example.org/a && docker run -u 1000:1000 shop'],
   ])('%s = %j does not', (name, value) => {
     expect(secretIn(name, value)).toBeNull();
   });
 
-  it.each(['a.', 'a://', 'a://b:', 'eyJ0123456789-', '-----BEGIN A '])(
+  it.each(['a.', 'a://', 'a://b:', 'eyJ0123456789-', 'curl -', '-----BEGIN A '])(
     'made of many %j is judged at once',
     (part) => {
       const value = part.repeat(60_000 / part.length);
