@@ -58,7 +58,7 @@ export function daemonActors(
   const ofForeignToken = foreignTokenProblems(join, store);
   const { supervisor } = system;
   const disks = new DiskWatch(parts.dataDir, store);
-  const openSecrets = new OpenSecrets(store, system.reportFacts);
+  const openSecrets = new OpenSecrets(store, systemApps.shutOff, system.reportFacts);
   return {
     definitions: {
       logic: definitionsActor({ definitions, systemApps, node: served, supervisor, clock, log }),

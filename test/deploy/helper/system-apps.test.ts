@@ -1,4 +1,6 @@
 /** System apps from the command line, with a node and its helper in this process. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -15,6 +17,8 @@ import { loadUserKey } from '../../../src/operator/index.ts';
 import { ctl } from '../../cli/ctl.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { helperPlace, isRoot, ownUser } from './helper-fixture.ts';
+
+const seedlingd = join(import.meta.dirname, '../../../dist/src/daemon/seedlingd.js');
 
 let place: ReturnType<typeof helperPlace>;
 let dataDir: string;
@@ -110,6 +114,39 @@ describe.skipIf(!isRoot)('root', () => {
     for (const directory of [place.work, dirname(place.work)]) chmodSync(directory, 0o755);
     await expect.poll(codes, { timeout: 30_000 }).toContain('secret-readable');
   });
+
+  it.skipIf(!isRoot)(
+    'is told of an open secret in a directory that the unit hides from the node',
+    async () => {
+      const node = await start();
+      await local('init');
+      await local('apps', 'apply', writeSource('{{#key}}{{key}}{{/key}}'));
+      await local('apps', 'param', 'set', 'web', 'key', 'first-word');
+      await expect.poll(written).toBe('first-word');
+      await node.close();
+      for (const directory of [place.work, dirname(place.work)]) chmodSync(directory, 0o755);
+      chmodSync(target(), 0o644);
+      // As ProtectHome does: an empty directory without any right lies over the real one.
+      const hiding = 'mount -t tmpfs -o mode=000 none "$0" && exec setpriv --bounding-set=-all "$@"';
+      const words = ['--data-dir', dataDir, '--listen', '127.0.0.1:0'];
+      const daemon = spawn(
+        'unshare',
+        ['-m', 'sh', '-c', hiding, place.work, process.execPath, seedlingd, ...words],
+        {
+          stdio: 'ignore',
+          env: { ...process.env, SEEDLING_HELPER: place.start() },
+        },
+      );
+      const ended = once(daemon, 'exit');
+      onTestFinished(async () => {
+        daemon.kill();
+        await ended;
+      });
+      await expect
+        .poll(async () => (await local('--json', 'status')).stdout, { timeout: 30_000 })
+        .toContain('secret-readable');
+    },
+  );
 
   it('leaves nothing installed that the node refuses', async () => {
     await start();

@@ -2,8 +2,7 @@
 import type { Problem } from '../../../operator/index.ts';
 import { problemOf } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
-import { modeInSeal } from '../changes/contents.ts';
-import { isShutOff, readMadeFrom } from './render-file.ts';
+import { hasOpenSecret, isShutOff } from './render-file.ts';
 import { isOpen } from './replace-file.ts';
 
 const filesMax = 10;
@@ -12,11 +11,14 @@ const filesMax = 10;
 export class OpenSecrets {
   readonly #store: DeployStore;
   readonly #changed: () => void;
+  readonly #shutOff: ReadonlyMap<string, boolean>;
   /** By the target of each file with an open mode. Undefined before the first look. */
   #isReadable = new Map<string, boolean | undefined>();
   readonly #looking = new Set<string>();
 
-  constructor(store: DeployStore, changed: () => void) {
+  /** `shutOff`: what the helper has found, for the files that the node's unit hides from it, as in /home. */
+  constructor(store: DeployStore, shutOff: ReadonlyMap<string, boolean>, changed: () => void) {
+    this.#shutOff = shutOff;
     this.#store = store;
     this.#changed = changed;
   }
@@ -37,7 +39,7 @@ export class OpenSecrets {
 
   async #lookAt(target: string): Promise<void> {
     this.#looking.add(target);
-    const isReadable = !(await isShutOff(target));
+    const isReadable = !(await isShutOff(target, this.#shutOff.get(target)));
     this.#looking.delete(target);
     const wasReadable = this.#isReadable.get(target) ?? false;
     this.#isReadable.set(target, isReadable);
@@ -51,10 +53,7 @@ function openFiles({ apps }: DeployStore) {
     if (!params.some(({ secret }) => secret)) return [];
     const meant = render.filter(({ mode }) => mode === null || !isOpen(Number.parseInt(mode, 8)));
     return (meant.length === 0 ? [] : apps.files(name))
-      .filter(
-        ({ seal, madeFrom }) =>
-          readMadeFrom(madeFrom).secretNames.length > 0 && isOpen(modeInSeal(seal) ?? 0),
-      )
+      .filter(hasOpenSecret)
       .flatMap(({ target }) => (meant.some((one) => one.target === target) ? { app: name, target } : []));
   });
 }

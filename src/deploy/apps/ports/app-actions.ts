@@ -118,7 +118,12 @@ export interface RenderResult {
 
 /** The result of comparing a file with its template and values. */
 export type FileComparison =
-  | { readonly state: 'same'; readonly file: AppFileRow }
+  | {
+      readonly state: 'same';
+      readonly file: AppFileRow;
+      /** Of a file with a secret and an open mode: whether a directory above it shuts other users out. */
+      readonly isShutOff?: boolean;
+    }
   | {
       readonly state: 'differs';
       /** To follow the file's name. */

@@ -10,7 +10,7 @@ import type { Clock, HelperState, Host } from '../../../ports/index.ts';
 import { problemOf, type Refusal, type Refused } from '../../../protocol/index.ts';
 import { appSignersPath, definitionToJson } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
-import type { AppChanges, DefinitionVerifier, FileSeals, Offer } from '../../ports.ts';
+import type { AppChanges, Comparison, DefinitionVerifier, FileSeals, Offer } from '../../ports.ts';
 import { type Perform, performOn, portOf } from '../calls.ts';
 import { helperDirectoryDefault } from '../helper.ts';
 import { createHelperClient, type HelperClient } from '../helper-client.ts';
@@ -57,6 +57,8 @@ export class SystemApps {
   helperAnswers: () => void = () => {};
   /** The actor `dpkgWatch` updates this record, and runs only on a node with a helper. */
   readonly dpkg = new DpkgWatch();
+  /** By the target of a file with an open secret: whether a directory hid it from other users at its last comparison. */
+  readonly shutOff = new Map<string, boolean>();
   readonly #signed: SignedApps;
   readonly #helper: HelperClient | null;
   readonly #owners: NotedOwners;
@@ -119,8 +121,19 @@ export class SystemApps {
         : this.#signed.take(requestOf(call), null, hear, call.request.readObject);
     const system = this.#helper?.perform ?? withoutHelper;
     this.changes = portOf((call, hear) =>
-      (call.request.definition.user === undefined ? plain : system)(call, hear),
+      (call.request.definition.user === undefined ? plain : system)(call, (answer) => {
+        if (answer.type === 'compared') this.#noteShutOff(answer.comparison);
+        return hear(answer);
+      }),
     );
+  }
+
+  #noteShutOff({ files }: Comparison): void {
+    for (const { target, outcome } of files) {
+      if (!outcome.ok || outcome.result.state !== 'same') continue;
+      if (outcome.result.isShutOff === undefined) this.shutOff.delete(target);
+      else this.shutOff.set(target, outcome.result.isShutOff);
+    }
   }
 
   /** What root has installed, or why the helper could not tell. Null: the node has no helper. */
