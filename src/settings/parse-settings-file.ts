@@ -6,7 +6,7 @@ import { withLineFeeds, withoutByteOrderMark, withoutCodeFence, wrappingProblem 
 import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
 import { holdsSecret } from './choose-secrets.ts';
 import { inventoryProblem } from './inventories.ts';
-import { isEnvFile, readEnvFile } from './read-env-file.ts';
+import { type Environment, isEnvFile, readEnvFile } from './read-env-file.ts';
 import { flatSettings, readFlatMap } from './read-flat.ts';
 import { hasLevels, readLevels } from './read-levels.ts';
 import { withTable } from './read-table.ts';
@@ -16,6 +16,8 @@ interface ParseOptions {
   readonly flatten?: boolean | undefined;
   /** The version in force, whose lists of records `flatten` leaves whole. */
   readonly payload?: Payload | undefined;
+  /** That of the command which reads a .env file. A text that is sent to the leader has none. */
+  readonly environment?: Environment;
   /** The text of the table that the file names, or why there is none. Absent: such a file is refused. */
   readonly readTable?: (path: string) => Result<string, string>;
 }
@@ -57,7 +59,7 @@ function withNamedTable(parsed: ParsedSettings, { readTable }: ParseOptions): Pa
 }
 
 function parseText(text: string, options: ParseOptions): ParsedSettings {
-  if (isEnvFile(text)) return flatSettings(readEnvFile(text));
+  if (isEnvFile(text)) return flatSettings(readEnvFile(text, options.environment));
   const yaml = new YamlFile(text, fileBytesMax, { entriesMax: entriesMaxOf(text, options), limitText });
   const { problems, warnings, ...read } = readYaml(yaml, options);
   const lines = text.split('\n');
