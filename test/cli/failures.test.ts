@@ -52,19 +52,19 @@ it('members with one cause share an entry, also in a pipe', async () => {
     expect(text).toContain(
       [
         'menu failed on office and 2 more, and was undone',
-        '  cause  the command of confirm exited with 7',
+        '  cause  the health check failed: the command of confirm exited with 7',
         '  next   publish another value, or fix the cause and run `seedling-ctl retry menu --on office`',
         '  or     seedling-ctl undo 6',
       ].join('\n'),
     );
     expect(text).toContain(
-      'menu failed on shop-3, and so did its undo\n  cause  the command of confirm exited with 9\n',
+      'menu failed on shop-3, and so did its undo\n  cause  the health check failed: the command of confirm exited with 9, and the undo failed in the same way\n',
     );
     expect(text.match(/exited with/g), text).toHaveLength(2);
     expect(await run(command, false)).toContain('menu failed on office and 2 more, and was undone\n');
   }
   expect(rollout(shops[0]).brief?.failures).toMatchObject([
-    { cause: 'the command of confirm exited with 7', is_own: true },
+    { cause: 'the health check failed: the command of confirm exited with 7', is_own: true },
   ]);
 });
 
@@ -74,7 +74,7 @@ it('the failure of a trial outlasts its abort, and the history has one entry for
   for (const command of ['rollout', 'trial']) {
     const text = await run(command);
     expect(text).toContain(
-      'menu failed on shop-1, and was undone\n  cause  the command of confirm exited with 7',
+      'menu failed on shop-1, and was undone\n  cause  the health check failed: the command of confirm exited with 7',
     );
     expect(text).not.toContain('undid');
   }

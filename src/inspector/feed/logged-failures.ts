@@ -23,8 +23,10 @@ export function isLoggedFailure(type: string, data: Fields): boolean {
 }
 
 /** Which value a program refuses, or an app for its kind or pattern. Null for any other event, such as a value that only waits. */
-export function refusedValue(type: unknown, { app, app_param, params, reason }: Fields): string | null {
+export function refusedValue(
+  type: unknown,
+  { app, app_param, params, reason, is_refused }: Fields,
+): string | null {
   if (type === 'grove.config-refused') return `${[params].flat().join(', ')} of ${app}: see the log`;
-  const isMisfit = type === 'grove.param-deferred' && String(reason).startsWith('incompatible:');
-  return isMisfit ? `${app_param} of ${app}: ${reason}` : null;
+  return type === 'grove.param-deferred' && is_refused === true ? `${app_param} of ${app}: ${reason}` : null;
 }

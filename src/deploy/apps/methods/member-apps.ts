@@ -12,14 +12,7 @@ import {
 import type { Payload } from '../../../protocol/types.ts';
 import { earlierDefinitionText, type FleetState, fleetStates } from '../../../text/index.ts';
 import { type Advised, requestAdvice } from '../../rollouts/words/app-advice.ts';
-import {
-  appObstacle,
-  type JudgedMember,
-  keepsOutput,
-  openingText,
-  troubleReason,
-  withOwnReason,
-} from '../../rules.ts';
+import { appObstacle, type JudgedMember, keepsOutput, openingText, troubleReason } from '../../rules.ts';
 import { fleetStateOf } from '../rules/index.ts';
 import { withLeftFiles } from '../words/left-file-words.ts';
 import type { FleetGap, MemberApp, SignedDefinition } from './fleet-results.ts';
@@ -146,11 +139,13 @@ function reasonOf(
   const plain =
     opensAt === undefined ? plainReasons[state] : `it waits for its window (opens ${openingText(opensAt)})`;
   if (plain === null || state === 'not-heard') return plain;
-  const [first = plain, ...others] = troubles.map((trouble) => troubleReason(trouble).reason);
+  const [first = own === '' ? plain : `${plain} (${own})`, ...others] = troubles.map(
+    (trouble, index) => troubleReason(trouble, undefined, index === 0 ? own : '').reason,
+  );
   const lacksHealthReason =
     health === 'unhealthy' && state !== 'unhealthy' && !troubles.some(({ code }) => code === 'app-unhealthy');
   return [
-    withOwnReason(first, own),
+    first,
     ...others,
     ...(lacksHealthReason ? [plainReasons.unhealthy] : []),
     ...(digest === undefined ? [] : [earlierDefinitionText(digest)]),

@@ -122,7 +122,7 @@ describe('the list of apps', () => {
     await publish('confirm');
     expect(listed()).toMatchObject({ state: 'undone', reason: null });
     const { text, next } = rollout(leader).members.find(({ is_self }) => !is_self) ?? {};
-    expect(text).toMatch(/^undid hail: the health check failed \(.*exited with 1.*\), since /);
+    expect(text).toMatch(/^undid hail: the health check failed: .*exited with 1, since /);
     expect(text).not.toContain('confirm got');
     // g[verify report.advice]
     expect(next).toMatch(/`seedling-ctl undo \d+`.*`tell_leader: true`/);

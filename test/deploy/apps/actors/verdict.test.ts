@@ -259,7 +259,7 @@ it('a version is not through during a probation, and the leader says which param
     ],
   });
   grove.advance(40_000);
-  expect(rollout(leader).sentences[1]?.text).toMatch(/^node-2 undid greeting: the health check failed \(/);
+  expect(rollout(leader).sentences[1]?.text).toMatch(/^node-2 undid greeting: the health check failed: /);
   expect(seen(leader, member)?.problems).toEqual(['app-rolled-back']);
 });
 

@@ -249,7 +249,7 @@ describe('a change that is bad', () => {
     grove.advance(40_000);
     expect(await status()).toMatchObject({
       state: 'aborted',
-      reason: expect.stringMatching(/^node-3 undid release: the health check failed \(.*exited with 7\)$/),
+      reason: expect.stringMatching(/^node-3 undid release: the health check failed.*exited with 7$/),
     });
     const runs = two.hooks.runs.length;
     grove.advance(bakeMs);
