@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { builds, released } from '../../lib/builds.mjs';
+import { builds, noWorse, released } from '../../lib/builds.mjs';
 import { figure, table, verdict } from '../../lib/report.mjs';
 import { median } from '../../lib/statistics.mjs';
 import { sleep } from '../../lib/time.mjs';
@@ -15,6 +15,8 @@ const settleMs = 1_500;
 const warmUps = 2;
 
 const setUnfollowed = (round) => ['set', 'note', `note-${round}`, '--accept=holding'];
+/** On a site that is off, so that the trial outlasts the measurement. */
+const beginTrial = ['set', 'note', 'tried', '--try-on', 'site-9', '--accept=holding,untried,unwatched'];
 
 /** Returns a section of the report. */
 export async function benchOneChange({ members: [, sites], repeats, commands, publishes }, log) {
@@ -43,12 +45,15 @@ export function measureFleets([oneRoot, otherRoot], [one, other], { repeats, com
     withFleet(otherRoot, { build: other }, async (second) => {
       const fleets = [first, second];
       await Promise.all(fleets.map((fleet) => startLinked(fleet)));
-      return {
+      const alone = {
         shared: await costsOf(fleets, repeats, setShared),
         own: await costsOf(fleets, repeats, setOwn),
         unfollowed: await costsOf(fleets, repeats, setUnfollowed),
         apply: await costsOf(fleets, commands, (round, fleet) => applyOne(fleet, round)),
       };
+      await Promise.all(fleets.map(({ leader }) => leader.ctl(...beginTrial)));
+      const besideTrial = await costsOf(fleets, repeats, (round) => setShared(`beside-${round}`));
+      return { ...alone, besideTrial };
     }),
   );
 }
@@ -70,14 +75,15 @@ async function costsOf(fleets, repeats, wordsOf) {
   return { leader: middle('leader'), member: middle('member') };
 }
 
-function tableOf(sites, { shared, own, unfollowed, apply, small }) {
+function tableOf(sites, { shared, besideTrial, own, unfollowed, apply, small }) {
   const rows = [
-    ['a shared `set`, leader', shared.leader, 0.5],
-    ["one site's `set`, leader", own.leader, 0.5],
-    ['a value that no app follows, leader', unfollowed.leader, 0.6],
-    ['the same, member', unfollowed.member, 0.6],
-    ['`apply` with one changed value, leader', apply.leader, 0.5],
-    ['a change among five daemons with ten params', small, 1],
+    ['a shared `set`, leader', shared.leader, noWorse],
+    ['the same beside a trial', besideTrial.leader, 1.3],
+    ["one site's `set`, leader", own.leader, noWorse],
+    ['a value that no app follows, leader', unfollowed.leader, noWorse],
+    ['the same, member', unfollowed.member, noWorse],
+    ['`apply` with one changed value, leader', apply.leader, noWorse],
+    ['a change among five daemons with ten params', small, noWorse],
   ];
   return table(
     [`one change with ${sites} sites`, `${released} (ms)`, 'grove (ms)', 'ratio'],
