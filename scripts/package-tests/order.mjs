@@ -15,6 +15,7 @@ const lockedSecondsMax = 60;
 /** @param {string} release one that begins with `bad` cannot log in */
 const records = (release) => `app: records
 user: root
+window: hours
 ${new PageBlocks('docs/deploying.md').take('for a database on the same machine')}
 params: [{name: password, kind: password, required: true}]
 follow: {password: db-password}
@@ -27,8 +28,8 @@ render:
     template: |
       #!/bin/sh
       while sleep 0.25; do
-        psql -XAtwq -h 127.0.0.1 -c 'SELECT 1' app >/dev/null 2>&1 && outcome=ok || outcome=failed
-        echo "$(date +%s%3N) $RELEASE $outcome" | tee /run/records/last >>/var/log/logins
+        server=$(psql -XAtwq -h 127.0.0.1 -c 'SHOW cluster_name' app 2>/dev/null) && outcome=ok || outcome=failed
+        echo "$(date +%s%3N) $RELEASE $outcome $server" | tee /run/records/last >>/var/log/logins
       done
   - target: /etc/systemd/system/records.service
     template: |
@@ -44,6 +45,7 @@ tell_leader: true
 /** @param {string} release one that begins with `bad` fails after the restart of the server */
 const database = (release) =>
   readRecipe('postgresql.yaml')
+    .replace('user: root\n', '$&window: hours\n')
     .replace("listen_addresses = '*'", `$&\n      cluster_name = '${release}'`)
     .replace('      systemctl restart postgresql\n', release.startsWith('bad') ? '$&      exit 1\n' : '$&');
 
@@ -59,16 +61,23 @@ export async function tryOrder(site, image, repository) {
   member.write('/var/log/logins', '');
   await leader.run(`ssh-keygen -q -t ed25519 -N '' -f signer`);
   await member.run(`seedling-ctl apps trust '${leader.read('signer.pub').trim()}'`);
-  const committed = { postgresql: '1', records: '1', password: 'first-83kd02xq', town: 'Nelson' };
+  const committed = {
+    postgresql: '1',
+    records: '1',
+    password: 'first-83kd02xq',
+    town: 'Nelson',
+    hours: 'always',
+  };
 
   /** @param {Partial<typeof committed>} commit */
   async function job(commit, exitCode = 0, flags = '--wait --timeout 9m') {
-    const { postgresql, records: client, password, town } = Object.assign(committed, commit);
+    const { postgresql, records: client, password, town, hours } = Object.assign(committed, commit);
     leader.write('apps/postgresql.yaml', database(postgresql));
     leader.write('apps/records.yaml', records(client));
     leader.write('password.txt', password);
     const set = {
       town,
+      hours,
       'db-clients': '192.0.2.0/24',
       'db-connections': '50',
       'db-password': { kind: 'password', file: 'password.txt' },
@@ -162,4 +171,39 @@ export async function tryOrder(site, image, repository) {
     await job({ records: '2' });
   });
   assert.deepEqual(next, { seconds: 0, releases: ['2'] });
+
+  /** Deploys the database and then its client while their window is closed, and opens it. */
+  async function deployIntoWindow(/** @type {string} */ postgresql, /** @type {string} */ client) {
+    const farDay = await member.run(`LC_ALL=C date -d '3 days' +%a`);
+    await job({ hours: `${farDay} 02:00-03:00` });
+    await job({ postgresql }, 6);
+    await job({ records: client }, 6);
+    await job({ hours: 'always' }, 0, '');
+  }
+  /** What this release of the client has met: the releases of the server, and `failed`. */
+  const metBy = (/** @type {string} */ release) => [
+    ...new Set(
+      logins().flatMap(([, running, outcome, server]) => (running === release ? server || outcome : [])),
+    ),
+  ];
+
+  await measure('two deploys into one window', '5', async () => {
+    await deployIntoWindow('5', '5');
+    await settle();
+  });
+  assert.deepEqual(metBy('5'), ['5']);
+
+  await measure("two deploys into one window, with a database's bad release", '5', async () => {
+    await deployIntoWindow('bad-6', '6');
+    await member.shows('seedling-ctl apps show postgresql', /rolled-back|undone/);
+    await leader.shows('seedling-ctl rollout', /records waits for postgresql/);
+  });
+  await measure('the way back that a refused rollback names', '5', async () => {
+    const { status, output } = await leader.attempt('seedling-ctl apps rollback postgresql');
+    assert.equal(status, 1, output);
+    assert.match(output, /--accept waiting-release/);
+    await leader.run(/seedling-ctl revert \d+( app-[a-z]+){2}/.exec(output)?.[0] ?? assert.fail(output));
+    await settle();
+  });
+  assert.deepEqual([metBy('6'), await serverTakes(committed.password)], [[], '5']);
 }
