@@ -102,4 +102,12 @@ export async function tryRun(site, image, repository) {
   assert.equal((await tried(`${onOther} -n --timeout 2s -- sh -c '${stubborn}'`)).status, 124);
   await other.shows("systemctl list-units --all 'grove-run-*'", /^0 loaded units/m);
   say('--timeout ends the whole unit too');
+
+  const service = 'while echo tick; do [ ! -e /srv/asked ] || touch /srv/answered; sleep 0.2; done';
+  const started = await tried(`${onOther} -n --timeout 2s -- sh -c '(${service}) & exit 3'`);
+  assert.equal(started.status, 3);
+  assert.match(started.output, /left a process running/);
+  await other.run('systemctl restart seedlingd; touch /srv/asked');
+  await other.shows('ls /srv', /answered/);
+  say('a service that a command leaves outlives run, its time-out and a restart of Grove, and can write');
 }
