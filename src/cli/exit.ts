@@ -67,7 +67,7 @@ const exitCodesOfWait: { readonly [code: string]: ExitCode } = {
   requirements_invalid: exitCodes.refused,
 };
 
-export function waitError({ code, message, details }: WaitFailure): CtlError {
+export function waitError({ code, message, details }: WaitFailure<string>): CtlError {
   return new CtlError(exitCodesOfWait[code] ?? exitCodes.unfollowed, code, message, { details });
 }
 

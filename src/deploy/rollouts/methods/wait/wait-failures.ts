@@ -97,10 +97,10 @@ export function unfinishedTrial(id: number, why: string, trial: TrialAnswer | un
 }
 
 /** Replaces the success of a file's other values, or their wait for `windows`, if the leader has left a value out. */
-export function leftOutFailure(
+export function leftOutFailure<Code>(
   { left_out = [] }: Pick<Published, 'left_out'>,
-  windows: WaitFailure | null,
-): WaitFailure | null {
+  windows: WaitFailure<Code> | null,
+): WaitFailure<Code | 'left_out'> | null {
   const frozen = left_out.filter(({ is_frozen }) => is_frozen);
   const places = frozen.length > 0 ? frozen : left_out.filter(({ is_new }) => is_new && windows === null);
   if (places.length === 0) return windows;

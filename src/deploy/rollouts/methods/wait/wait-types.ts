@@ -1,14 +1,27 @@
 /** What a wait ends with. */
 import type { AnswerOf } from '../../../../daemon/methods/index.ts';
-import type { Json } from '../../../../protocol/types.ts';
+import type { OperatorFailure } from '../../../../operator/operator-error.ts';
+import type { Json, Refusal } from '../../../../protocol/types.ts';
 import type { ChangeProgress } from '../../rules/change-progress.ts';
 import type { WaitEnd, WaitState } from '../../rules/wait-end.ts';
 
 export type RolloutAnswer = AnswerOf<'/grove/rollout'>;
 export type TrialAnswer = NonNullable<AnswerOf<'/grove/trial'>['trial']>;
 
+/** A wait has codes of its own, and passes on those of a request. */
+type WaitCode =
+  | 'not_followed'
+  | 'no_verdict'
+  | 'awaits_window'
+  | 'left_out'
+  | 'trial_aborted'
+  | 'trial_paused'
+  | 'trial_unfinished'
+  | Refusal['code']
+  | OperatorFailure;
+
 /** As `--json` prints an error. */
-export interface WaitFailure<Code = string> {
+export interface WaitFailure<Code = WaitCode> {
   readonly code: Code;
   readonly message: string;
   readonly details?: { readonly [key: string]: Json } | undefined;
