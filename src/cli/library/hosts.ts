@@ -1,6 +1,9 @@
-/** Chooses the host of each request, for a client that knows several nodes of one grove. */
+/**
+ * Chooses the host of each request, for a client that knows several nodes of one grove. It asks who leads before each request about the
+ * grove, because a former leader still answers most reads, with a member's view.
+ */
 import type { AnswerOf, MethodName } from '../../daemon/methods/index.ts';
-import { type ClosableOperatorClient, OperatorError } from '../../operator/index.ts';
+import { OperatorError, unlessAborted } from '../../operator/index.ts';
 import { plainFingerprint } from '../../text/index.ts';
 import { type ClientTarget, type Dial, dialOf } from './dial-target.ts';
 import { SharedLine } from './shared-line.ts';
@@ -20,6 +23,12 @@ interface Host {
   readonly fingerprint: string;
   readonly dial: Dial;
   readonly line: SharedLine;
+}
+
+interface Found {
+  readonly host: Host;
+  /** As that host knows it. Null for a node that is in no grove. */
+  readonly leader: string | null;
 }
 
 /** The methods below `/grove` that concern the node that is asked, and not its grove. */
@@ -46,28 +55,51 @@ export function routeOf(target: ClientTarget | ClientHosts): Route {
   }
   const hosts = hostsOf(target as ClientHosts);
   const [first] = hosts;
-  const ofGrove = new SharedLine(leaderDial(hosts));
+  /** It is asked first, so that a host that is off delays only one request. */
+  let chosen = first;
+  let finding: Promise<Found> | null = null;
+  const find = () => {
+    finding ??= findLeader([...new Set([chosen, ...hosts])]).finally(() => {
+      finding = null;
+    });
+    return finding.then((found) => {
+      chosen = found.host;
+      return found;
+    });
+  };
   return {
     dialFirst: first.dial,
     get fingerprint() {
-      return ofGrove.fingerprint;
+      return chosen.fingerprint;
     },
-    connect: () => ofGrove.connect(),
-    renew: () => ofGrove.renew(),
+    connect: async () => void (await find()),
+    renew: () => chosen.line.renew(),
     async close() {
-      await Promise.all([ofGrove, ...hosts.map(({ line }) => line)].map((line) => line.close()));
+      await Promise.allSettled([finding]);
+      await Promise.all(hosts.map(({ line }) => line.close()));
     },
     async request(...asked) {
-      if (isAboutOneNode(asked[0])) return first.line.request(...asked);
-      const answer = await ofGrove.request(...asked);
-      const named = answer.ok ? undefined : answer.reason.details?.leader_fp;
-      const leader = hosts.find(({ fingerprint }) => fingerprint === named);
-      if (leader === undefined) return answer;
-      // A refusal has changed nothing, so the leader may be asked. Only once, because two nodes may name each other.
-      ofGrove.renew();
-      return leader.line.request(...asked);
+      const [method, , , signal] = asked;
+      if (isAboutOneNode(method)) return first.line.request(...asked);
+      const listed = (named: unknown) => hosts.find(({ fingerprint }) => fingerprint === named);
+      const { host, leader } = await unlessAborted(signal, 'unreachable', find);
+      // A member would say that there are no tokens.
+      const asking = (method === '/grove/token/list' && listed(leader)) || host;
+      const answer = await asking.line.request(...asked);
+      // A refusal or a read has changed nothing, so the leader may be asked. Only once, because two nodes may name each other.
+      const named = listed(
+        answer.ok ? leaderMissedBy(method, answer.value) : answer.reason.details?.leader_fp,
+      );
+      return named?.line.request(...asked) ?? answer;
     },
   };
+}
+
+/** A wait needs the leader's view of a rollout, also when the leader restarts, or has changed a moment ago. */
+function leaderMissedBy(method: string, value: unknown): string | undefined {
+  const rollout = method === '/grove/rollout' ? (value as AnswerOf<'/grove/rollout'>) : null;
+  if (rollout?.is_complete !== false) return undefined;
+  return rollout.members.find(({ is_leader }) => is_leader)?.fingerprint;
 }
 
 function isAboutOneNode(method: string): boolean {
@@ -87,44 +119,26 @@ function hostsOf({ hosts, ...shared }: ClientHosts): readonly [Host, ...Host[]] 
   return [first, ...others];
 }
 
-/** Reaches the leader if it is listed and answers, because a member's view may be behind. Otherwise it settles for a member. */
-function leaderDial(hosts: readonly Host[]): Dial {
-  /** The host that was chosen last comes first, so that one that is off delays only one dial. */
-  let order = hosts;
-  return async () => {
-    let untried = order;
-    const reached: ClosableOperatorClient[] = [];
-    const errors: OperatorError[] = [];
-    for (let host = untried[0]; host !== undefined; host = untried[0]) {
-      untried = untried.slice(1);
-      try {
-        const client = await host.dial();
-        reached.push(client);
-        const leader = await leaderOf(client);
-        if (leader === client.fingerprint) reached.unshift(...reached.splice(-1));
-        if (leader !== null) untried = untried.filter(({ fingerprint }) => fingerprint === leader);
-      } catch (error) {
-        if (!(error instanceof OperatorError)) throw error;
-        errors.push(error);
-      }
+/** Finds the leader if it is listed and answers. Otherwise it settles for a member. */
+async function findLeader(hosts: readonly Host[]): Promise<Found> {
+  let untried = hosts;
+  let found: Found | undefined;
+  const errors: OperatorError[] = [];
+  for (let host = untried[0]; host !== undefined; host = untried[0]) {
+    untried = untried.slice(1);
+    try {
+      const answer = await host.line.request('/grove/standby/list');
+      const leader = answer.ok ? (answer.value as AnswerOf<'/grove/standby/list'>).leader.fingerprint : null;
+      if (leader === host.fingerprint) return { host, leader };
+      if (!found?.leader) found = { host, leader };
+      if (leader !== null) untried = untried.filter(({ fingerprint }) => fingerprint === leader);
+    } catch (error) {
+      if (!(error instanceof OperatorError)) throw error;
+      errors.push(error);
     }
-    const [chosen, ...others] = reached;
-    await Promise.all(others.map(({ dispose }) => dispose()));
-    if (chosen === undefined) throw errorOfAll(errors);
-    const isChosen = ({ fingerprint }: Host) => fingerprint === chosen.fingerprint;
-    order = [...order.filter(isChosen), ...order.filter((host) => !isChosen(host))];
-    return chosen;
-  };
-}
-
-/** Null for a node that is in no grove. */
-async function leaderOf(client: ClosableOperatorClient): Promise<string | null> {
-  const answer = await client.request('/grove/standby/list');
-  return answer.ok ? (answer.value as AnswerOf<'/grove/standby/list'>).leader.fingerprint : null;
-}
-
-/** A host that refuses the key or has another one says more than those that are off. */
-function errorOfAll(errors: readonly OperatorError[]): OperatorError {
-  const telling = errors.find(({ failure }) => failure !== 'unreachable');
-  return telling ?? new OperatorError('unreachable', errors.map(({ message }) => message).join('; '));
+  }
+  if (found !== undefined) return found;
+  // A host that refuses the key or has another one says more than those that are off. The program's own request was not sent.
+  const telling = errors.find(({ failure }) => !['unreachable', 'lost', 'bad_answer'].includes(failure));
+  throw telling ?? new OperatorError('unreachable', errors.map(({ message }) => message).join('; '));
 }

@@ -75,8 +75,11 @@ it('passes over a host that is off and follows a hand-over, but asks only the fi
     value: { spki_fingerprint: depot.fingerprint },
   });
 
-  await leader.run('hand-over', 'shop');
-  await expect.poll(() => payloadOf(leader).leader_fp).toBe(shop.fingerprint);
+  const handedOver = await leader.request('/grove/hand-over', { member: 'shop' });
+  // The client stays busy, so that its connection to the former leader stays open.
+  const answerer = () => client.request('/grove/status').then((status) => status.ok && status.value);
+  await expect.poll(answerer).toMatchObject({ own_fp: shop.fingerprint });
+  expect(await client.wait(handedOver, { all: true })).toMatchObject({ ok: true });
   expect(await client.wait(await client.request(...motd('moved')))).toMatchObject({ ok: true });
   await depot.close();
   const later = await clientOf({ hosts, key });
@@ -146,6 +149,12 @@ it('applies a secret by its kind alone', async () => {
   // @ts-expect-error A value is a text, which this field cannot take.
   const ofNumber = leader.config(z.object({ pin: z.number() }), undefined, { signal: AbortSignal.abort() });
   await expect(ofNumber).rejects.toThrow('aborted');
+  const lists = z.looseObject({ pin: z.array(z.string()) });
+  // @ts-expect-error Nor can a list, also beside unknown keys.
+  await expect(leader.config(lists, undefined, { signal: AbortSignal.abort() })).rejects.toThrow('aborted');
+  const waited = await leader.wait({ seq: 1 });
+  // @ts-expect-error No wait has this code.
+  expect(!waited.ok && waited.reason.code === 'trial_abort').toBe(false);
 });
 
 it('waits for a trial through a restart of the leader, which does not deny that it leads', async () => {
