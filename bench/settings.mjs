@@ -102,7 +102,7 @@ export const long = {
     sizes: [16, 50],
     calmMs: 90_000,
     idleMs: 300_000,
-    change: { warmUps: 3, changes: 7, gapMs: 6_000 },
+    change: { calmMs: 60_000, warmUps: 3, changes: 15, gapMs: 6_000 },
     hub: { links: 100, warmUps: 20, changes: 20, gapMs: 500 },
   },
   files: {

@@ -36,16 +36,18 @@ async function startMesh(root, size, paramOf) {
   return { leader, count, paramOf };
 }
 
+/** All groves run at the same time, each on machines of its own. */
 async function measureChanges() {
-  const kilobytes = {};
-  for (const [name, start] of Object.entries(cases)) {
+  const measure = async ([name, start]) => {
     const costOf = async (build) => [build, await changeKilobytes(await start(rootOf(build)))];
-    kilobytes[name] = Object.fromEntries(await Promise.all(builds.map(costOf)));
-  }
-  return kilobytes;
+    return [name, Object.fromEntries(await Promise.all(builds.map(costOf)))];
+  };
+  return Object.fromEntries(await Promise.all(Object.entries(cases).map(measure)));
 }
 
 async function changeKilobytes({ leader, count, paramOf }) {
+  // A new site tries to dial the leader behind its NAT, which is no cost of a change.
+  await sleep(settings.calmMs);
   const costs = [];
   for (let round = 0; round < settings.warmUps + settings.changes; round += 1) {
     const before = count();
