@@ -121,6 +121,9 @@ const failuresAfterTrialMax = 5;
  * `isChanging`: the member is still taking tried values or undoing them, so an earlier trial's values may be the cause.
  */
 export function withIllness(record: HealthRecord, trial: number | null, isChanging: boolean): HealthRecord {
+  // One failed check of a healthy service is no illness that could excuse it.
+  if (trial !== null && isExcused(record) && record.verdict === 'healthy' && record.checks.at(-2) !== false)
+    return withIllness({ ...record, illness: undefined }, trial, isChanging);
   const { beganIn = trial, failedIn, count = 0 } = record.illness ?? {};
   if (isExcused(record) || (isChanging && beganIn !== trial)) return record;
   return { ...record, illness: { beganIn, failedIn: trial, count: failedIn === trial ? count + 1 : 1 } };

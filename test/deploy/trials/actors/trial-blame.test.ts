@@ -17,6 +17,7 @@ import {
   shop,
   startAgain,
   status,
+  step,
   tryRelease,
 } from './trial-grove.ts';
 
@@ -131,6 +132,28 @@ describe('a member with a second app', () => {
     grove.advance(3 * bakeMs);
     expect((await status()).state).toBe(state);
   });
+
+  // g[verify trial.excuse]
+  it.each([
+    ['1.5.1', 'promoted'],
+    ['1.7', 'aborted'],
+  ])(
+    'excuses nothing after a restart with aborted values, and a trial of %s is %s',
+    async (release, state) => {
+      await tryRelease('1.6');
+      grove.advance(10_000);
+      await one.crash();
+      await step('abort', (await status()).id);
+      await tryRelease(release);
+      startAgain(one);
+      const changes = () => one.hooks.runs.filter(({ environment }) => environment.OPERATION === 'on_change');
+      const exitCode = () => Number(!changes().at(-1)?.environment.PARAM_RELEASE?.startsWith('1.5'));
+      // The newer versions arrive before the first check has failed.
+      one.hooks.manner = ({ command }) => (command[0] === 'till' ? { ms: 3_000, exitCode: exitCode() } : {});
+      grove.advance(4 * bakeMs);
+      expect((await status()).state).toBe(state);
+    },
+  );
 
   // g[verify trial.excuse]
   it.each([
