@@ -69,6 +69,45 @@ it('fails a repeated unset while the program refuses it', async () => {
   expect((await leader.attempt('apply', `${path}/settings.yaml`, '--wait')).exitCode).toBe(4);
 }, 120_000);
 
+it('fails a repeated prune while the program refuses it, and not for a value that was never set', async () => {
+  const { leader, shop } = await shopGrove();
+  const set = [{ name: 'motd', value: 'hi' }];
+  const prune = () => leader.request('/grove/params/apply', { set, prune: true, dry_run: false });
+  await expectVerdict(leader, await prune(), 'not_followed');
+  await leader.run('set', 'motd', 'bye');
+  await expectVerdict(leader, await leader.request('/grove/params/apply', { set }), 'ok');
+  await expectVerdict(leader, await prune(), 'not_followed');
+  const { path, remove } = temporaryDirectory();
+  onTestFinished(remove);
+  const apply = async (text: string, ...more: string[]) => {
+    writeFileSync(`${path}/.env`, text);
+    return (await leader.attempt('apply', `${path}/.env`, '--wait', ...more)).exitCode;
+  };
+  expect([await apply('MOTD=hi\n', '--prune'), await apply('MOTD=hi\n')]).toEqual([4, 0]);
+  expect(await apply('MOTD=hi\nLIMIT=2\n', '--prune')).toBe(0);
+  shop.config({ relay: z.string() }, undefined, { name: 'mailer' }).catch(() => 'the node has closed');
+  await expect.poll(async () => (await leader.attempt('rollout')).stdout).toContain('relay');
+  expect(await apply('MOTD=hi\nLIMIT=2\n', '--prune')).toBe(0);
+}, 120_000);
+
+it('fails the number of a repeated value also on the next leader, who never saw that request', async () => {
+  const { leader, shop, set } = await shopGrove();
+  await leader.run('standby', 'add', 'shop');
+  const good = await set('hello', { name: 'motd' });
+  await expectVerdict(leader, await set('500'), 'not_followed');
+  await set('hi', { name: 'town' });
+  const repeated = await leader.request('/grove/params/apply', {
+    set: [{ name: 'limit', value: '500' }],
+    dry_run: false,
+  });
+  await expectToFollow(leader, shop);
+  await leader.run('hand-over', 'shop');
+  await expect.poll(() => shop.wait(good), { timeout: 60_000 }).toMatchObject({ ok: true });
+  await expectVerdict(shop, good, 'ok');
+  const seq = repeated.ok ? repeated.value.seq : 0;
+  expect(await shop.wait({ seq })).toMatchObject({ reason: { code: 'not_followed' } });
+}, 120_000);
+
 it('awaits the first own values that were published before a trial', async () => {
   const { leader } = await shopGrove();
   await leader.run('invite', 'ab'.repeat(32), 'van');

@@ -6,7 +6,7 @@ import type { Answered, Published } from '../../rollouts/methods/publish/results
 
 export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
   readonly changes: readonly ListedChange[];
-  /** What else the answers with this number have said, for a wait. Only on the node that gave them. */
+  /** What else the answers with this number have said, for a wait. Only if the request asks for this one version, and the node knows them all. */
   readonly answered?: Answered;
 }
 

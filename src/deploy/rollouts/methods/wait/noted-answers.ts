@@ -9,19 +9,19 @@ import { declareNote } from '../../../../ports/index.ts';
 import type { Refusal, Result } from '../../../../protocol/types.ts';
 import type { DeployCall, DeployView } from '../../../method.ts';
 import type { Answered, AskedValue, Published } from '../publish/results.ts';
+import { versionReader } from '../version-progress.ts';
 import { askedValues } from './asked-values.ts';
 
 const answeredNote = declareNote<readonly (readonly [seq: number, Answered])[]>('answered', []);
 const versionsMax = 32;
 const valuesMax = 64;
 
-/** The field of a version in the history. */
-export function answeredAt(
-  { store }: Pick<DeployView, 'store'>,
-  seq: number,
-): { readonly answered?: Answered } {
-  const answered = new Map(store.note(answeredNote)).get(seq);
-  return answered === undefined ? {} : { answered };
+/** The field of a version in the history. Absent if another leader gave the answers, or their note may have made room for newer ones. */
+export function answeredAt({ store, ownFingerprint }: DeployView, seq: number): { answered?: Answered } {
+  const all = new Map(store.note(answeredNote));
+  const isForgotten = all.size === versionsMax && seq < Math.min(...all.keys());
+  const isOwn = versionReader(store)(seq)?.payload.leader_fp === ownFingerprint;
+  return isOwn && !isForgotten ? { answered: all.get(seq) ?? {} } : {};
 }
 
 /** Wraps the handler of a method that publishes values. */
