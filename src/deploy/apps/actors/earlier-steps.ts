@@ -25,8 +25,8 @@ export function awaitsEarlierSteps(needs: StepNeeds, definition: AppDefinition):
   const able = ableEarlierApps(needs, definition);
   // An app that gives way itself begins at the end of that wait, and its time to begin counts from then.
   const isAhead = (app: string) => isRunning(apps, app) || nowMs < (pace.of(app).givesWayUntilMs ?? 0);
-  if (able.keys().some(isAhead)) notes.givesWayUntilMs = nowMs + beginsWithinMs;
-  else if (able.entries().some(([app, row]) => files.willLookAt(app) || hasWork(apps, row)))
+  if ([...able.keys()].some(isAhead)) notes.givesWayUntilMs = nowMs + beginsWithinMs;
+  else if ([...able].some(([app, row]) => files.willLookAt(app) || hasWork(apps, row)))
     notes.givesWayUntilMs ??= nowMs + beginsWithinMs;
   else notes.givesWayUntilMs = undefined;
   if (nowMs >= (notes.givesWayUntilMs ?? 0)) notes.givesWayUntilMs = undefined;

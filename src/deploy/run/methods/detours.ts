@@ -34,5 +34,7 @@ export function detoursTo(
     return way === null ? [] : usual.map((_, hop) => [...way, ...usual.slice(hop)]).filter(isValid);
   };
   const hubs = members.toSorted((left, right) => rank(left) - rank(right));
-  return hubs.values().flatMap(throughHub).take(detoursMax).toArray();
+  const found: ReturnType<typeof throughHub>[number][] = [];
+  for (const hub of hubs) if (found.length < detoursMax) found.push(...throughHub(hub));
+  return found.slice(0, detoursMax);
 }
