@@ -15,8 +15,15 @@ const settleMs = 1_500;
 const warmUps = 2;
 
 const setUnfollowed = (round) => ['set', 'note', `note-${round}`, '--accept=holding'];
-/** On a site that is off, so that the trial outlasts the measurement. */
-const beginTrial = ['set', 'note', 'tried', '--try-on', 'site-9', '--accept=holding,untried,unwatched'];
+/** Of the measured param, or the leader need not judge the trial's end. The site is off, so the trial outlasts the measurement. */
+const beginTrial = [
+  ...setShared('tried'),
+  '--on',
+  'site-9',
+  '--try-on',
+  'site-9',
+  '--accept=untried,unwatched',
+];
 
 /** Returns a section of the report. */
 export async function benchOneChange({ members: [, sites], repeats, commands, publishes }, log) {
