@@ -40,14 +40,12 @@ export function runningEarlierApps(needs: StepNeeds, definition: AppDefinition):
   );
 }
 
-function ableEarlierApps({ ports, pace }: StepNeeds, definition: AppDefinition): ReadonlyMap<string, AppRow> {
+function ableEarlierApps({ ports }: StepNeeds, definition: AppDefinition): ReadonlyMap<string, AppRow> {
   const { apps } = ports.store;
   return new Map(
     earlierApps(apps, definition).earlier.flatMap((app) => {
       const row = apps.app(app);
-      // Two apps would wait for each other if the earlier one queues for the turn of the later one.
-      const isAble = row?.hold === null && row.lastError === null && !pace.queuesBehind(app, definition.name);
-      return isAble ? [[app, row] as const] : [];
+      return row?.hold === null && row.lastError === null ? [[app, row] as const] : [];
     }),
   );
 }
