@@ -64,3 +64,25 @@ it('a helper that does not answer at the start is asked again', async () => {
   await vi.advanceTimersByTimeAsync(30_000);
   expect(definitions.problems()).toEqual([]);
 });
+
+// g[verify order.directory]
+it('a new app waits for the apps of its `after`, although their files come later', async () => {
+  const grove = new TestGrove();
+  onTestFinished(() => grove.close());
+  const { system, store, clock, fingerprint, hooks } = grove.node(1);
+  hooks.manner = () => ({ ms: 10_000 });
+  const directory = temporaryDirectory();
+  const afters = { api: ['store', 'elsewhere'], store: ['volume'], volume: [] };
+  for (const [app, after] of Object.entries(afters))
+    writeFileSync(
+      join(directory, `${app}.json`),
+      JSON.stringify({ app, after, prepare: ['/bin/set-up', app] }),
+    );
+  const node = { system, store, clock, ownFingerprint: fingerprint };
+  const { refused } = await new DefinitionsDirectory(fingerprint, silentNodeLog).apply(directory, node);
+  const started = () => hooks.runs.map(({ command }) => command[1]);
+  grove.advance(8_000);
+  expect([refused, started()]).toEqual([[], ['volume']]);
+  grove.advance(60_000);
+  expect(started()).toEqual(['volume', 'store', 'api']);
+});

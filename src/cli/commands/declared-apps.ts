@@ -3,7 +3,14 @@
 import { statSync } from 'node:fs';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
 import type { AppApplied, AppPreviewed } from '../../deploy/apps/methods/results.ts';
-import { durationText, holdMsMax, parseDuration, shownStep } from '../../deploy/apps/rules/index.ts';
+import {
+  type AppDefinition,
+  durationText,
+  holdMsMax,
+  inOrderOfApps,
+  parseDuration,
+  shownStep,
+} from '../../deploy/apps/rules/index.ts';
 import { expandHome } from '../../files/index.ts';
 import { ctlStep, type Json } from '../../protocol/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
@@ -64,7 +71,7 @@ interface Source {
   readonly path: string;
   readonly file: string;
   readonly text: string;
-  readonly doubts: readonly string[];
+  readonly definition: AppDefinition;
 }
 
 /** Every file is read and checked before anything is sent; a file that the node refuses keeps no other from being applied. */
@@ -85,8 +92,7 @@ async function applyApps(
     try {
       const source = { path: inputName(file), file, text: await readDefinition(context, file) };
       const parsed = parseDefinitionFile(source.text);
-      // The node warns of the definition's text, and reads a template file only when it writes the target.
-      if (parsed.ok) sources.push({ ...source, doubts: templateFileDoubts(parsed.definition) });
+      if (parsed.ok) sources.push({ ...source, definition: parsed.definition });
       else mistakes.push(describeProblems(parsed.problems, source.path));
     } catch (error) {
       if (!(error instanceof CtlError)) throw error;
@@ -96,10 +102,11 @@ async function applyApps(
   if (mistakes.length > 0) throw usageError(mistakes.join('\n'));
   const answers: Json[] = [];
   const refusals: CtlError[] = [];
-  for (const source of sources) {
+  for (const source of inOrderOfApps(sources)) {
     try {
       const answer = await applyDefinition(context, source, dryRun, accept);
-      const warnings = [...(answer.warnings ?? []), ...source.doubts];
+      // The node warns of the definition's text, and reads a template file only when it writes the target.
+      const warnings = [...(answer.warnings ?? []), ...templateFileDoubts(source.definition)];
       answers.push(withWarnings(answer, warnings));
       if (output.json) continue;
       if ('files' in answer) showPreview(output, answer);

@@ -15,7 +15,7 @@ import { type InstalledApps, isSetAside } from '../../helper/index.ts';
 import type { DeployView } from '../../method.ts';
 import type { RefusedFile } from '../actors/live-apps.ts';
 import { anchorTemplates, parseDefinitionFile } from '../index.ts';
-import { type AppDefinition, definitionFileBytesMax } from '../rules/index.ts';
+import { type AppDefinition, definitionFileBytesMax, inOrderOfApps } from '../rules/index.ts';
 import { askApp } from './ask-app.ts';
 
 /** A helper that could not start comes back by itself, and a full disk gets room. Their definitions are then tried again. */
@@ -29,6 +29,8 @@ export interface DefinitionsOutcome {
   /** One message for each file that was not applied, at most ten. */
   readonly refused: readonly string[];
 }
+
+type AppFile = Pick<InstalledApps['apps'][number], 'path' | 'definition'>;
 
 /** Applying pauses after this time: a thousand files take seconds, in which the node has to answer its peers. */
 const turnMsMax = 50;
@@ -83,8 +85,8 @@ export class DefinitionsDirectory {
   }
 
   /**
-   * In the order of their names. A file with a mistake leaves its app as it is. `directory` is null when the node has
-   * no `apps_dir`. Calls run one after the other.
+   * In the order of their apps, and otherwise of their names. A file with a mistake leaves its app as it is. `directory` is null
+   * when the node has no `apps_dir`. Calls run one after the other.
    */
   apply(directory: string | null, node: DeployView): Promise<DefinitionsOutcome> {
     this.#directory = directory;
@@ -114,31 +116,37 @@ export class DefinitionsDirectory {
     this.#refused = [];
     this.#accepted = kept;
     const described = new Map(kept);
-    const applied: string[] = [];
     const asked = this.#installed();
-    const seen = asked === null ? [] : await this.#applySystemApps(await asked, directory, node, applied);
-    const skipped = new Set([...seen, ...kept.values()]);
-    let turnBeganMs = performance.now();
-    for (const name of directory === null ? [] : this.#filesOf(directory)) {
-      if (this.#isOver) break;
-      if (skipped.has(join(directory ?? '', name))) continue;
-      const app = await this.#applyFile(node, join(directory ?? '', name), described);
-      if (app !== null) applied.push(app);
-      if (performance.now() - turnBeganMs < turnMsMax) continue;
-      await setImmediate();
-      turnBeganMs = performance.now();
+    const files = asked === null ? [] : [...this.#systemApps(await asked, directory, node)];
+    // `apps_dir` may be the directory of the system apps.
+    const skipped = new Set([...files.map(({ path }) => path), ...kept.values()]);
+    for await (const name of this.#paced(directory === null ? [] : this.#filesOf(directory))) {
+      const path = join(directory ?? '', name);
+      const definition = skipped.has(path) ? null : this.#readFile(path, described);
+      if (definition !== null) files.push({ path, definition });
+    }
+    const applied: string[] = [];
+    for await (const { path, definition } of this.#paced(inOrderOfApps(files))) {
+      if (kept.get(definition.name) === path || isSetAside(path)) continue;
+      if (await this.#applyDefinition(node, path, definition)) applied.push(definition.name);
     }
     if (!this.#isOver) this.#report(this.#refused);
     return { applied, refused: this.problems().map(({ message }) => message) };
   }
 
-  /** Adds their names to `applied`, and returns their files: `apps_dir` may be the same directory. */
-  async #applySystemApps(
-    found: InstalledApps | string,
-    directory: string | null,
-    node: DeployView,
-    applied: string[],
-  ) {
+  /** Pauses between the items when a turn is over, and ends early after `close`. */
+  async *#paced<Item>(items: readonly Item[]): AsyncGenerator<Item> {
+    let turnBeganMs = performance.now();
+    for (const item of items) {
+      if (this.#isOver) return;
+      yield item;
+      if (performance.now() - turnBeganMs < turnMsMax) continue;
+      await setImmediate();
+      turnBeganMs = performance.now();
+    }
+  }
+
+  #systemApps(found: InstalledApps | string, directory: string | null, node: DeployView): readonly AppFile[] {
     if (typeof found === 'string') {
       this.#refuse('the definition of each system app', found);
       this.retryLater(node);
@@ -147,12 +155,7 @@ export class DefinitionsDirectory {
     // A file that the helper does not trust may be an ordinary app of `apps_dir`, which judges it then.
     for (const { path, problem } of found.problems)
       if (directory === null || path !== join(directory, basename(path))) this.#refuse(path, problem);
-    for (const { path, definition } of found.apps) {
-      if (this.#accepted.get(definition.name) === path) continue;
-      const app = this.#isOver ? null : await this.#applyDefinition(node, path, definition);
-      if (app !== null) applied.push(app);
-    }
-    return found.apps.map(({ path }) => path);
+    return found.apps;
   }
 
   #filesOf(directory: string): readonly string[] {
@@ -166,8 +169,8 @@ export class DefinitionsDirectory {
     }
   }
 
-  /** Returns the name of the app; null when the file was refused. */
-  async #applyFile(node: DeployView, path: string, described: Map<string, string>): Promise<string | null> {
+  /** Null when the file was refused. */
+  #readFile(path: string, described: Map<string, string>): AppDefinition | null {
     let text: string;
     try {
       text = readTextFile(path, definitionFileBytesMax);
@@ -187,18 +190,20 @@ export class DefinitionsDirectory {
     const before = described.get(definition.name);
     if (before !== undefined) return this.#refuse(path, `describes ${definition.name}, as ${before} does`);
     described.set(definition.name, path);
-    return this.#applyDefinition(node, path, definition);
+    return definition;
   }
 
-  async #applyDefinition(node: DeployView, path: string, definition: AppDefinition): Promise<string | null> {
+  /** False when the node has refused it. */
+  async #applyDefinition(node: DeployView, path: string, definition: AppDefinition): Promise<boolean> {
     const outcome = await askApp(node, definition.name, { what: 'apply', definition }, this.#actor);
     if (outcome.ok) {
       this.#log.info({ path, app: definition.name }, 'applied the definition of an app');
       this.#accepted.set(definition.name, path);
-      return definition.name;
+      return true;
     }
     if (outcome.reason.code === 'internal') this.retryLater(node);
-    return this.#isOver ? null : this.#refuse(path, outcome.reason.message);
+    if (!this.#isOver) this.#refuse(path, outcome.reason.message);
+    return false;
   }
 
   #refuse(path: string, why: string, unquoted = why): null {
