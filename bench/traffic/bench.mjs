@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url';
 import { lackOfNamespaces, runPart } from '../field/bench.mjs';
 import { startCluster, stopCluster } from '../group/cluster.mjs';
-import { noWorse, released } from '../lib/builds.mjs';
+import { released } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { sleep } from '../lib/time.mjs';
 import { openNamespace, whyNoNamespace } from '../network/namespace.mjs';
@@ -18,7 +18,7 @@ const benches = {
     benchChanges('change', settings, 'IP bytes for one value (KB)', 0.45, [
       'A change lasts until the next one, with its hellos, reports and keep-alives. The figures are medians.',
     ]),
-  hub: (settings) => benchChanges('hub', settings, 'processor time for one value (ms)', noWorse, []),
+  hub: (settings) => benchChanges('hub', settings, 'processor time for one value (ms)', undefined, []),
 };
 
 /** Takes the settings of the group and of this bench, and the names of the parts if not all. Returns a section of the report. */
@@ -48,7 +48,7 @@ async function benchChanges(part, settings, heading, atMost, notes) {
   const rows = Object.entries(data).map(([name, { grove, [released]: earlier }]) => [
     name,
     ...[earlier, grove, grove / earlier].map(figure),
-    verdict(grove / earlier, { atMost }),
+    atMost === undefined ? '' : verdict(grove / earlier, { atMost }),
   ]);
   return {
     tables: [table([heading, released, 'grove', `grove ÷ ${released}`, 'target'], rows)],

@@ -69,6 +69,18 @@ it('only the listed types are packed, and no other line enters the history', () 
   expect(packer.pack(hello)?.length).toBeLessThan(hello.length / 10);
 });
 
+it('most links of a hub share one packed version, which fits any history', () => {
+  const version = lineOf('version', sealed(90));
+  const packed = Array.from({ length: 100 }, (_, link) => {
+    const hello = lineOf('hello', sealed(90) + sealed(link));
+    const stream = streamOf([hello, version, hello]);
+    expect(read(stream).lines).toEqual([hello, version, hello].map(String));
+    const start = streamOf([hello]).length;
+    return stream.toString('hex', start, start + 60);
+  });
+  expect(new Set(packed.slice(16)).size).toBe(1);
+});
+
 it('a long line of run costs about the bytes that its base64 holds', () => {
   expect(new LinePacker().pack(lineOf('run', sealed(65_536)))?.length).toBeLessThan(1.01 * 65_536);
 });
