@@ -22,6 +22,8 @@ it.each(['--depth=1', '--filter=blob:none', '--depth=1 --filter=blob:none'])(
       git clone -q ${flags} "file://$PWD" ../clone && cd ../clone
       SEEDLING_HOST=x SEEDLING_FINGERPRINT=x GROVE_KEY=eA== sh '${script}'
       rm -rf ../origin && git show HEAD~:shop.yaml.signed`;
+    // After a refetch, git would repack in the background while the test removes the clone.
+    writeFileSync(join(path, '.gitconfig'), '[maintenance]\nauto = false\n');
     const env = { PATH: `${path}:${process.env.PATH}`, HOME: path };
     expect(execFileSync('sh', ['-ec', lines], { cwd: path, env, encoding: 'utf8' })).toBe('hotfix\n');
   },
