@@ -5,6 +5,7 @@
  * member keeps the copy as it came, and only a leader reads it.
  */
 import { isObject } from '../encoding/strict-json.ts';
+import { usesApps } from '../levels/assigned-apps.ts';
 import { groupedBy, placeOf } from '../levels/places.ts';
 import { integerMax } from '../limits.ts';
 import type { FileRecord, Json, Payload, TakenBack, VersionId } from '../types.ts';
@@ -40,8 +41,10 @@ export function copyOf(record: FileRecord, current: Payload, next: Payload): Jso
   if (current.fileRecord !== undefined && record.seq < next.seq) return current.fileRecord;
   const { takenBack, deployed, joined, tabled } = record;
   const isEmpty = takenBack.length + deployed.length + joined.length + tabled.length === 0;
-  const isOfUse = record.hasFile || (next.recovery_key ?? next.terms) !== undefined;
-  if (current.fileRecord === undefined && (isEmpty || !isOfUse)) return undefined;
+  const hasSuccessor = (next.recovery_key ?? next.terms) !== undefined;
+  // Even an empty record tells the next leader that files have named the apps.
+  const isOfUse = isEmpty ? hasSuccessor && usesApps(next) : hasSuccessor || record.hasFile;
+  if (current.fileRecord === undefined && !isOfUse) return undefined;
   const share = Math.ceil(copiedMax / joined.length);
   const lists = {
     deployed,

@@ -25,6 +25,8 @@ export interface AppliedFile {
   readonly edit: SettingsEdit;
   /** The places that the file unsets by name, also those that are empty already. */
   readonly unset: readonly Place[];
+  /** A person has typed the values on the page, so they say nothing about what the team's file has. */
+  readonly isTyped: boolean;
 }
 
 /** `isPublished`: the grove has the whole file by now. Only that shows that the file's secrets are not those that were taken back. */
@@ -32,8 +34,9 @@ export function factsOf({ store }: DeployNode, file: AppliedFile, isPublished = 
   const { request, current, edit } = file;
   const { takenBack, deployed } = fileRecordAt(store, current);
   const named = deployed.length === 0 ? [] : [...(edit.set ?? []), ...file.unset];
+  const gone = takenBack.length === 0 || file.isTyped ? [] : takenBack.filter(isGoneFrom(file, isPublished));
   return {
-    settled: takenBack.length === 0 ? [] : takenBack.filter(isGoneFrom(file, isPublished)).map(takenBackKey),
+    settled: gone.map(takenBackKey),
     apps: deployed.filter((name) => named.some((one) => one.name === name)),
     members: request.named?.members ?? [],
     groups: request.named?.groups ?? [],
