@@ -86,6 +86,38 @@ describe('a colleague’s change', () => {
     },
   );
 
+  it('keeps its button clear of the pointer when a new preview moves it', async ({ place, browser }) => {
+    const [leader] = await growGrove(place, ['clinic-1']);
+    for (const value of ['one', 'two']) await leader.ask('set', 'motd', value);
+    const page = await browser.open(leader, { view: 'history', width: 390 });
+    const anyway = button(page, 'Revert anyway');
+    const openRevert = async () => {
+      await button(page, 'Revert to here: version 2').click();
+      await page.locator('.preview').getByText('motd').waitFor();
+    };
+    const conflictWith = async (names: readonly string[]) => {
+      for (const name of names) await leader.ask('set', name, '1');
+      await button(page, 'Revert').press('Enter');
+      await page.locator('.preview').getByText('opens-3').waitFor();
+      const { x = 0, y = 0, height = 0 } = (await anyway.boundingBox()) ?? {};
+      return { x: x + 20, y: y + height / 2 };
+    };
+    // The first conflict shows where the button comes to rest. In the second, the pointer waits there.
+    const names = ['opens-1', 'opens-2', 'opens-3'];
+    await openRevert();
+    await page.mouse.move(0, 0);
+    const point = await conflictWith(names);
+    await page.keyboard.press('Escape');
+    for (const name of names) await leader.ask('unset', name);
+    await page.locator('[data-version="9"]').waitFor();
+    await openRevert();
+    await page.mouse.move(point.x, point.y);
+    await conflictWith(names);
+    expect(await anyway.evaluate((one, { x, y }) => document.elementFromPoint(x, y) === one, point)).toBe(
+      false,
+    );
+  });
+
   it('does not slip into an open revert', async ({ place, browser }) => {
     const [leader] = await growGrove(place, ['clinic-1']);
     for (const value of ['one', 'two']) await leader.ask('set', 'motd', value);

@@ -56,6 +56,62 @@ it('does not widen the readers of a secret when its name is edited', async ({
   await expect.poll(() => row.textContent()).toBe('its readersclinic-2 cannot read it');
 });
 
+it('gives a secret no readers that were offered or chosen for another name', async ({
+  clinics: { leader },
+  browser,
+}) => {
+  await leader.ask('set', 'gate-code', 'k8Zq2mXw91', '--kind', 'password', '--for', 'clinic-2');
+  await leader.ask('set', 'own-code', 'p4Lr7vNc35', '--kind', 'password', '--on', 'clinic-1');
+  const page = await browser.open(leader, { view: 'params' });
+  const name = page.getByLabel('Name', { exact: true });
+  await button(page, 'Set a param…').click();
+  await name.fill('gate-code');
+  await page.getByLabel('Value', { exact: true }).fill('w2Hd9sQe47');
+  await name.fill('own-code');
+  await expect.poll(() => button(page, 'Publish').isDisabled()).toBe(true);
+  await name.fill('new-code');
+  await page.getByLabel('Readable by').selectOption('every member');
+  await name.fill('own-code');
+  await expect.poll(() => button(page, 'Publish').isDisabled()).toBe(true);
+});
+
+it.for([
+  ['Set a param…', 'Name', 'Value', 'lock-code'],
+  ['Change several…', 'Name 1', 'Value 1', 'vault-code'],
+] as const)(
+  'keeps a secret restricted that a colleague has unset, in %s',
+  async ([title, nameLabel, valueLabel, name], { clinics: { leader }, browser }) => {
+    await leader.ask('set', name, 'k8Zq2mXw91', '--kind', 'password', '--for', 'clinic-1');
+    const page = await browser.open(leader, { view: 'params' });
+    const row = page.locator(`[data-param="${name}"] .level-value`);
+    await row.waitFor();
+    await button(page, title).click();
+    await page.getByLabel(valueLabel, { exact: true }).fill('p4Lr7vNc35');
+    await page.getByLabel(nameLabel, { exact: true }).fill(name);
+    await leader.ask('unset', name);
+    await row.waitFor({ state: 'detached' });
+    await button(page, 'Publish').click();
+    await button(page, 'Publish anyway').click();
+    expect(await row.textContent()).toBe('secret, for 1 member: clinic-1');
+  },
+);
+
+it('does not widen the readers when a name is edited among several', async ({
+  clinics: { leader },
+  browser,
+}) => {
+  await leader.ask('set', 'shed-code', 'k8Zq2mXw91', '--kind', 'password', '--for', 'clinic-1');
+  const page = await browser.open(leader, { view: 'params' });
+  await page.locator('[data-param="shed-code"]').waitFor();
+  await button(page, 'Change several…').click();
+  await page.getByLabel('Name 1').fill('shed-code');
+  await page.getByLabel('Value 1').fill('p4Lr7vNc35');
+  await page.getByLabel('Name 1').fill('shed-code-2');
+  await button(page, 'Publish').click();
+  const row = page.locator('[data-param="shed-code-2"] .level-value');
+  expect(await row.textContent()).toBe('secret, for 1 member: clinic-1');
+});
+
 it.for([
   ['Set a param…', 'Name', 'Value', 'db-url'],
   ['Change several…', 'Name 1', 'Value 1', 'mail-url'],

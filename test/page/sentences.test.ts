@@ -24,8 +24,21 @@ describe('a message of the node', () => {
     expect(withControls(text)).toBe(shown);
   });
 
-  it('names a view in place of a command that lists the same', () => {
-    expect(withViews('no such group: see `group list` and `members`')).toBe('no such group: see “Members”');
+  it.each([
+    ['no such group: see `group list` and `members`', 'no such group: see “Members”'],
+    ['in no grove: run `init` or `join` first', 'in no grove: use the buttons in “Overview” first'],
+    ['use `rename` to change that', 'use “Rename…” in “Members” to change that'],
+    ['`seedling-ctl unset motd --on north` ends that', '“Unset…” in “Params” ends that'],
+  ])('names a view or its button in place of a command: %s', (text, shown) => {
+    expect(withViews(text)).toBe(shown);
+  });
+
+  it.each([
+    'run `seedling-ctl apps list` on it, which says why',
+    'no valid token (see `seedling-ctl token list` there)',
+    'motd is “see `status` first” now',
+  ])('keeps a command for another machine, and one in a value: %s', (text) => {
+    expect(withViews(text)).toBe(text);
   });
 
   it('shows the fields of a definition without backticks', () => {
@@ -38,10 +51,10 @@ describe('a message of the node', () => {
     ]);
   });
 
-  it('has commands only where a backtick begins one', () => {
-    expect(splitCommands('St Mary`s and `x` are off: run `grove revoke ab12`, not St John`s')).toEqual([
-      'St Mary`s and `x` are off: run ',
-      'grove revoke ab12',
+  it('has code between backticks that enclose whole words, outside quoted values', () => {
+    expect(splitCommands('St Mary`s has “a `set` b”: run `any tool`, not St John`s')).toEqual([
+      'St Mary`s has “a `set` b”: run ',
+      'any tool',
       ', not St John`s',
     ]);
   });

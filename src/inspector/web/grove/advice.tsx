@@ -107,6 +107,7 @@ const controls: { readonly [command: string]: MakeControl } = {
       { hash },
       'Everything stays as it is now, and the problem ends.',
     ),
+  'grove rename': ([fingerprint]) => link('“Rename…” in its row', 'members', fingerprint),
   'grove hand-over': () => link('a hand-over', 'members'),
   'grove apply': () => link('“Apply a file…”', 'params'),
   'grove history': () => link('the history', 'history'),

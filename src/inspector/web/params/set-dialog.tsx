@@ -21,10 +21,13 @@ import {
   submitText,
 } from './publish-options.tsx';
 import {
+  inheritedReaders,
   isSecret,
   kindField,
   kindFor,
   moved,
+  type Readers,
+  readersOf,
   type TypedValue,
   typedOf,
   withKind,
@@ -43,39 +46,28 @@ import {
   valuesNamed,
 } from './values.ts';
 
-/** Fingerprints; null for every member. */
-type Readers = readonly string[] | null;
-
-/** Nothing but the operator's choice widens the readers that the dialog shows, whatever happens to the name. */
-interface TypedReaders {
-  /** The operator's choice. Without one the request names no readers, and the leader keeps those that the secret has by then. */
-  readonly chosen?: Readers | undefined;
-  /** The readers of the last restricted secret that the dialog has named. A new secret begins with them. */
-  readonly inherited?: Readers;
-}
-
 /** Without a name the dialog asks for one. */
 export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedValue, 'name' | 'level'>>) {
   const draft = useDraft(
     `set ${given} ${levelKey(level)}`,
-    { ...typedOf(given, level), options: plainPublish, ...({} as TypedReaders) },
+    { ...typedOf(given, level), options: plainPublish, chosen: undefined as Readers | undefined },
     withoutSecret,
   );
   const { typed } = draft;
-  const { options, chosen, inherited = null } = typed;
+  const { options, chosen } = typed;
+  const change = (changed: Partial<typeof typed>) => draft.change({ ...typed, ...changed });
   const name = meantName(typed.name);
   const present = valueOn(name, {});
-  const presentReaders = readersOf(present);
-  const change = (changed: Partial<typeof typed>) =>
-    draft.change({ ...typed, ...changed, inherited: presentReaders ?? inherited });
+  const presentReaders = readersOf(name);
   const isForAll = typed.level.group === undefined && typed.level.member === undefined;
   const hasReaders = isSecret(typed) && isForAll;
   // A choice of readers is a choice of a secret, which another name must not turn into plain text.
   const setReaders = (next: Readers) => change({ chosen: next, isKindChosen: true });
-  // In a grove with groups, the operator has to choose the readers of a new secret.
-  const mustChoose = !valuesNamed(name).some(isSecret) && (groupsQuery.value.value ?? []).length > 0;
+  // Until the operator chooses, the request names no readers, and the leader keeps those that the secret has by then.
   const keepsReaders = present !== undefined && isSecret(present);
-  const offered = keepsReaders ? presentReaders : mustChoose ? [] : inherited;
+  // Otherwise the operator has to choose in a grove with groups, and for a secret that only some levels have.
+  const mustChoose = valuesNamed(name).some(isSecret) || (groupsQuery.value.value ?? []).length > 0;
+  const offered = keepsReaders ? presentReaders : mustChoose ? [] : inheritedReaders(typed);
   const readers = chosen === undefined ? offered : chosen;
   const namesReaders = hasReaders && (chosen !== undefined || (!keepsReaders && readers !== null));
   const chosenReaders = !namesReaders ? {} : readers === null ? { for_all: true } : { for: readers };
@@ -107,8 +99,8 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
             label="Name"
             typed={typed}
             change={(next) => {
-              // “Every member” was chosen for another name, and must not open a restricted secret.
-              const wouldOpen = chosen === null && readersOf(valueOn(next.name, {})) !== null;
+              // “Every member” was chosen for another name, and must not open an existing secret.
+              const wouldOpen = chosen === null && valuesNamed(next.name).some(isSecret);
               change({ ...next, chosen: wouldOpen ? undefined : chosen });
             }}
           />
@@ -159,10 +151,6 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
 }
 
 const readerChoices = ['every member', 'some members'] as const;
-
-function readersOf(value: Value | undefined): Readers {
-  return value?.for_all === false ? (value.readers ?? []) : null;
-}
 
 function afterwards({ for_all, reader_labels }: ResultOf<'/grove/params/set'>): string {
   const who = for_all === true ? 'every member' : reader_labels?.join(', ');

@@ -15,9 +15,16 @@ import {
   plainPublish,
   submitText,
 } from './publish-options.tsx';
-import { kindField, moved, type TypedValue, typedOf, withoutSecret } from './typed-value.ts';
+import {
+  inheritedReaders,
+  kindField,
+  moved,
+  type TypedValue,
+  typedOf,
+  withoutSecret,
+} from './typed-value.ts';
 import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields.tsx';
-import { type Level, levelParams, meantName, valueOn } from './values.ts';
+import { type Level, levelParams, meantName, membersText, valueOn } from './values.ts';
 
 type Row = TypedValue & { readonly isUnset: boolean };
 
@@ -93,11 +100,20 @@ interface RowFieldsProps {
 
 function RowFields({ row, number, isRequired, change }: RowFieldsProps) {
   const { name, level, isUnset } = row;
+  const readers = inheritedReaders(row);
   return (
     <fieldset class="several" aria-label={`Change ${number}`}>
       <NameField label={`Name ${number}`} typed={row} change={change} isRequired={isRequired} />
       {!isUnset && (
         <ValueField label={`Value ${number}`} typed={row} change={change} isRequired={isRequired} />
+      )}
+      {readers !== null && (
+        <p class="note" role="status">
+          Like the secret that you named before, it is for {membersText(readers.length)} only.{' '}
+          <button type="button" class="link" onClick={() => change({ inherited: null })}>
+            Give it to every member
+          </button>
+        </p>
       )}
       {!isUnset && <SealOthers typed={row} change={change} />}
       {(valueOn(name, level) !== undefined || isUnset) && (
@@ -113,10 +129,17 @@ function RowFields({ row, number, isRequired, change }: RowFieldsProps) {
 
 function changesOf(rows: readonly Row[]) {
   const placeOf = ({ name, level }: Row) => ({ name: meantName(name), ...levelParams(level) });
+  function entryOf(row: Row) {
+    const readers = inheritedReaders(row);
+    return {
+      ...placeOf(row),
+      ...kindField(row),
+      value: row.value,
+      ...(readers !== null && { for: readers }),
+    };
+  }
   return {
-    set: rows
-      .filter(({ isUnset }) => !isUnset)
-      .flatMap((row) => [{ ...placeOf(row), ...kindField(row), value: row.value }, ...sealedOthers(row)]),
+    set: rows.filter(({ isUnset }) => !isUnset).flatMap((row) => [entryOf(row), ...sealedOthers(row)]),
     unset: rows.filter(({ isUnset }) => isUnset).map(placeOf),
   };
 }

@@ -22,24 +22,29 @@ const controls: { readonly [option: string]: string } = {
   '--try-on': '“Try first on…”',
 };
 
-/** By the command that lists the same. */
+/** By the command that lists or does the same. */
 const views: { readonly [command: string]: string } = {
-  'apps fleet': 'Apps',
-  'apps list': 'This node',
-  'group list': 'Members',
-  history: 'History',
-  mappings: 'This node',
-  members: 'Members',
-  params: 'Params',
-  'params --all': 'Params',
-  rollout: 'Members',
-  'standby list': 'This node',
-  status: 'Overview',
-  'token list': 'Members',
-  trial: 'Params',
+  'apps fleet': '“Apps”',
+  'apps list': '“This node”',
+  'group list': '“Members”',
+  history: '“History”',
+  init: 'the buttons in “Overview”',
+  mappings: '“This node”',
+  members: '“Members”',
+  params: '“Params”',
+  rename: '“Rename…” in “Members”',
+  revoke: '“Revoke…” in “Members”',
+  rollout: '“Members”',
+  'standby list': '“This node”',
+  status: '“Overview”',
+  'token list': '“Members”',
+  trial: '“Params”',
+  unset: '“Unset…” in “Params”',
 };
+
+/** A value in quotes is matched too, so that it stays. So does a command for another machine, which “on” or “there” follows. */
 const listing = new RegExp(
-  `(?<!\\S)\`(?:seedling-ctl )?(${Object.keys(views).join('|')})\`(?: and \`members\`)?`,
+  `“[^”]*”|(?<!\\S)(run )?\`(?:seedling-ctl )?(${Object.keys(views).join('|')})(?: --all|(?<=unset) [^\`]+)?\`(?! on | there)(?: and \`members\`| or \`join\`)?`,
   'g',
 );
 
@@ -47,7 +52,7 @@ export function withViews(text: string): string {
   // The dialog that promotes a trial has a button for this guard.
   return text
     .replace(' with `--accept not-passed`', '')
-    .replace(listing, (_found, command: string) => `“${views[command]}”`);
+    .replace(listing, (found, run, command) => (command ? `${run ? 'use ' : ''}${views[command]}` : found));
 }
 
 /** Whole commands and quoted values are matched too, so that the options in them stay. */

@@ -12,8 +12,8 @@ export function withFullStop(text: string): string {
 }
 
 /** The words with which messages begin. Any other first word is a name, such as `db-password`, and keeps its case. */
-const openingWords = `a after all an another both cannot could each every give if it its more neither no nobody none not nothing one only
-  other several some that the there these this those too when with without accepting joining leaving publishing undid`;
+const openingWords = `a after all an another both cannot could each every give if it its more neither new no nobody none not nothing one only
+  other several some that the there these this those too when with without accepting joining leaving pruning publishing undid`;
 const opening = new RegExp(`^(?:(?:${openingWords.split(/\s+/).join('|')}) |(?:version|trial) \\d)`);
 
 /** Begins a message with a capital, unless it begins with a name. */
@@ -27,18 +27,8 @@ export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** The first words of the commands, and the fields of definitions, that messages quote. */
-const commandWords = `seedling-ctl seedlingd sysctl systemctl journalctl apply apps audit backup capacity check diagnose dismiss doctor
-  events export found-again grove group hand-over history invite join keys leave mappings members param params peers recovery-key rename
-  restart restore retry revert revoke rollout set signers standby status take-over token trial undo undone unmap unset
-  init reload sudo apt-mark base64 chmod dpkg git openssl touch confirm install keep mode never owner prepare render repositories source
-  sources suite template_file user`;
-
-/** A command, a flag, a field or a field's refused value in backticks. Any other backtick belongs to a label or a value, and stays. */
-const command = new RegExp(
-  `(?<![\\p{L}\\p{N}])\`((?:(?:${commandWords.split(/\s+/).join('|')})(?= |\`)|--|\\w+:|(?<=\\(it is \`))[^\`]*)\``,
-  'u',
-);
+/** Whole words between backticks. Any other backtick belongs to a label or to a value in quotes, and stays. */
+const command = /(?<![\p{L}\p{N}])`(?<!“[^”]*)([^`]+)`(?![\p{L}\p{N}])/u;
 
 /** Text and commands in turns, text first. The backticks only choose the font. */
 export function splitCommands(text: string): readonly string[] {
