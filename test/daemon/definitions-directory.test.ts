@@ -65,7 +65,7 @@ it('a helper that does not answer at the start is asked again', async () => {
   expect(definitions.problems()).toEqual([]);
 });
 
-// g[verify order.directory]
+// g[verify order.directory] g[verify order.steps]
 it('a new app waits for the apps of its `after`, although their files come later', async () => {
   const grove = new TestGrove();
   onTestFinished(() => grove.close());
@@ -73,16 +73,17 @@ it('a new app waits for the apps of its `after`, although their files come later
   hooks.manner = () => ({ ms: 10_000 });
   const directory = temporaryDirectory();
   const afters = { api: ['store', 'elsewhere'], store: ['volume'], volume: [] };
-  for (const [app, after] of Object.entries(afters))
-    writeFileSync(
-      join(directory, `${app}.json`),
-      JSON.stringify({ app, after, prepare: ['/bin/set-up', app] }),
-    );
+  for (const [app, after] of Object.entries(afters)) {
+    const render = [{ target: `/etc/${app}`, template: 'on' }];
+    const steps = { prepare: ['/bin/run', `prepare ${app}`], on_change: ['/bin/run', `start ${app}`] };
+    hooks.files.write(`/etc/${app}`, Buffer.from('off'));
+    writeFileSync(join(directory, `${app}.json`), JSON.stringify({ app, after, render, ...steps }));
+  }
   const node = { system, store, clock, ownFingerprint: fingerprint };
   const { refused } = await new DefinitionsDirectory(fingerprint, silentNodeLog).apply(directory, node);
   const started = () => hooks.runs.map(({ command }) => command[1]);
-  grove.advance(8_000);
-  expect([refused, started()]).toEqual([[], ['volume']]);
-  grove.advance(60_000);
-  expect(started()).toEqual(['volume', 'store', 'api']);
+  grove.advance(18_000);
+  expect([refused, started()]).toEqual([[], ['prepare volume', 'start volume']]);
+  grove.advance(90_000);
+  expect(started().slice(2)).toEqual(['prepare store', 'start store', 'prepare api', 'start api']);
 });
