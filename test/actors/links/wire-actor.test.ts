@@ -101,7 +101,10 @@ async function startWire() {
 describe('a wire', () => {
   it('turns events into lines', async () => {
     const { first, say, lines } = await startWire();
-    expect(parseMessage(text(first))).toEqual({ ok: true, value: { ...exampleHello(), files: true } });
+    expect(parseMessage(text(first))).toEqual({
+      ok: true,
+      value: { ...exampleHello(), files: true, packs: true },
+    });
     say({ type: 'abort', reason: { other: 'created_in_future' } });
     expect(await lines.next()).toBe('{"type":"abort","reason":{"other":"created_in_future"}}');
     say({ type: 'peers', entries: [] });
@@ -122,7 +125,7 @@ describe('a wire', () => {
     const { theirs, first, events } = await startWire();
     theirs.send(text(first));
     theirs.send(text('{"type":"abort","reason":"seq_regression"}'));
-    expect(await events.next()).toEqual({ ...exampleHello(), files: true, at });
+    expect(await events.next()).toEqual({ ...exampleHello(), files: true, packs: true, at });
     expect(await events.next()).toEqual({ type: 'abort', reason: 'seq_regression' });
   });
 
