@@ -87,6 +87,17 @@ on_change: [/usr/local/bin/changed]
     });
   });
 
+  it.each([[[]], [['--accept=false-section']]])(
+    'warns once of a doubt in a file, with %j',
+    async (options) => {
+      const file = join(node.directory, 'web.yaml');
+      writeFileSync(file, yaml.replace('changed]', 'changed, "{{greeting}}"]'));
+      const { stderr } = await run(['apps', 'create', 'web-2', '--from', file, ...options]);
+      expect(stderr.match(/stays as it is written/g)).toHaveLength(1);
+      expect(stderr).toContain(`${file}:5: `);
+    },
+  );
+
   it('reports every mistake of a file with its line and field, and sends nothing', async () => {
     const file = join(node.directory, 'web.yaml');
     writeFileSync(file, `${yaml.replace('hello', '[7]')}on_chnage: [x]\n`);

@@ -138,18 +138,15 @@ async function createApp(
   { accept, ...options }: CreateOptions & AcceptOptions,
 ): Promise<void> {
   const name = typed && unprefixedName(typed);
-  const { wanted, doubts } =
+  const { wanted, doubts, repeated } =
     options.from === undefined
-      ? { wanted: fromOptions(name, options), doubts: [] }
+      ? { wanted: fromOptions(name, options), doubts: [], repeated: [] }
       : await fromFile(io, options.from, name, options);
   const answer = await (accept === undefined
     ? request('/apps/create', wanted)
     : request('/apps/create-from', { text: JSON.stringify(wanted), accept }));
   const { generation } = answer;
-  // The file's doubts have lines, and the node repeats them without.
-  const warnings = (answer.warnings ?? []).filter(
-    (warning) => !doubts.some((doubt) => doubt.endsWith(warning.replace(/^\S+/, ''))),
-  );
+  const warnings = (answer.warnings ?? []).filter((warning) => !repeated.some((one) => one === warning));
   if (shownAsJson(output, withWarnings(answer, [...doubts, ...warnings]))) return;
   const app = safe(String(wanted.app));
   output.line(`created ${app}, generation ${generation}`);
@@ -160,24 +157,34 @@ async function createApp(
 
 type Wanted = { readonly [field: string]: Json };
 
+/** `doubts` have the file's lines. `repeated`: the same doubts as the node words them, which gets no file. */
 async function fromFile(
   io: CommandContext['io'],
   path: string,
   name: string | undefined,
   options: CreateOptions,
-): Promise<{ readonly wanted: Wanted; readonly doubts: readonly string[] }> {
+): Promise<{
+  readonly wanted: Wanted;
+  readonly doubts: readonly string[];
+  readonly repeated: readonly string[];
+}> {
   const { param = [], secretParam = [], require = [], onChange, install } = options;
   if (param.length + secretParam.length + require.length > 0 || (onChange ?? install) !== undefined)
     throw usageError('give --from, or the app in options, not both');
   const source = inputName(path);
-  const { definitionToJson, parseDefinitionFile, templateFileDoubts } = await import(
+  const { definitionToJson, parseDefinitionFile, templateFileDoubts, unplacedDoubts } = await import(
     '../../deploy/apps/index.ts'
   );
   const parsed = parseDefinitionFile(await readInput(io, path));
   if (!parsed.ok) throw usageError(describeProblems(parsed.problems, source));
   const { definition } = parsed;
+  const wanted = definitionToJson(name === undefined ? definition : { ...definition, name });
+  const sent = parseDefinitionFile(JSON.stringify(wanted));
   return {
-    wanted: definitionToJson(name === undefined ? definition : { ...definition, name }),
+    wanted,
+    repeated: sent.ok
+      ? [...unplacedDoubts(sent.definition), ...sent.warnings.map((doubt) => describeProblems([doubt], null))]
+      : [],
     doubts: [
       ...parsed.warnings.map((doubt) => describeProblems([doubt], source)),
       ...templateFileDoubts(definition),

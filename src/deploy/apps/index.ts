@@ -6,7 +6,7 @@ export { assignedDefinition, followedBy, windowOfApp } from './definitions/assig
 export * from './definitions/check-apps.ts';
 export { pathsOfCommand } from './definitions/command-paths.ts';
 export * from './definitions/data-warnings.ts';
-export { definitionDoubts } from './definitions/definition-doubts.ts';
+export { unplacedDoubts } from './definitions/definition-doubts.ts';
 export { nameField } from './definitions/definition-fields.ts';
 export * from './definitions/definition-file.ts';
 export { definitionJsonSchema } from './definitions/definition-json-schema.ts';

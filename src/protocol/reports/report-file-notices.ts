@@ -32,12 +32,21 @@ export function noticeText({ kind, path, count }: FileNotice): string {
   return noticeWords[kind](count > 1 ? `${path} and ${count - 1} more` : path);
 }
 
+/** The notices about files that keep the site's content. */
+export function stayingText(notices: readonly FileNotice[]): string {
+  const staying = notices.filter(({ kind }) => kind === 'edited' || kind === 'too-large');
+  return staying.toSorted(byImportance).map(noticeText).join('; ');
+}
+
+function byImportance(one: FileNotice, other: FileNotice): number {
+  return kinds.indexOf(one.kind) - kinds.indexOf(other.kind);
+}
+
 // g[impl report.file-notices]
 /** As many notices as fit. */
 export function noticesField(notices: readonly FileNotice[], bytesMax: number): Json | undefined {
   const rows: Json[] = [];
-  const rank = ({ kind }: FileNotice) => kinds.indexOf(kind);
-  for (const { app, kind, path, count } of notices.toSorted((one, other) => rank(one) - rank(other))) {
+  for (const { app, kind, path, count } of notices.toSorted(byImportance)) {
     const row = [app, kind, shortPath(path), count];
     if (utf8Length(JSON.stringify({ notices: [...rows, row] })) <= Math.min(bytesMax, noticesBytesMax))
       rows.push(row);

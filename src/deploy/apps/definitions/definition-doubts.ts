@@ -1,6 +1,7 @@
 /** Finds the parts of a valid definition that will probably not work as their author meant. Every command warns of the same ones. */
 import { nameInFile } from '../../../protocol/index.ts';
 import { withHint } from '../../../text/index.ts';
+import { shownPath } from '../../../text/yaml/index.ts';
 import type { AppCommand, AppDefinition } from '../rules/app-types.ts';
 import {
   candidateMark,
@@ -57,6 +58,11 @@ export function definitionDoubts(definition: AppDefinition): readonly Doubt[] {
       return doubts.map((doubt) => ({ path: ['render', index, 'template'], ...doubt }));
     }),
   ];
+}
+
+/** A definition that came as JSON has no lines. */
+export function unplacedDoubts(definition: AppDefinition): readonly string[] {
+  return definitionDoubts(definition).map(({ path, message }) => `${shownPath(path)}: ${message}`);
 }
 
 function pathsOf(definition: AppDefinition): readonly (readonly [Path, string])[] {

@@ -84,6 +84,8 @@ export interface MemberApp extends Partial<NextSteps> {
   readonly cause_seq?: number;
   /** The end of the failed command's output, with `tell_leader`. Never for a key with the role `read`. */
   readonly output?: string;
+  /** `output` only repeats words of `reason`, as when the command printed nothing. */
+  readonly is_output_in_reason?: true;
   /** The output of the failed command stays on the member, because the definition lacks `tell_leader`. */
   readonly needs_tell_leader?: true;
   /** The signed definition that the grove assigns to the member. */

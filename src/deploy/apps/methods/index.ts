@@ -17,14 +17,14 @@ import {
 } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
 import { didYouMeanInstead } from '../../../text/index.ts';
-import { describeProblems, type FileProblem, shownPath } from '../../../text/yaml/index.ts';
+import { describeProblems, type FileProblem } from '../../../text/yaml/index.ts';
 import { type DeployCall, method } from '../../method.ts';
 import {
   appDefinitionSchema,
-  definitionDoubts,
   definitionToJson,
   parseDefinitionFile,
   resolveApp,
+  unplacedDoubts,
 } from '../index.ts';
 import type { AppDifferenceView } from '../rules/app-difference.ts';
 import type { AppAsk, AppDefinition } from '../rules/app-types.ts';
@@ -286,11 +286,6 @@ function notFromAfar({ name: app, user }: AppDefinition): Refused {
 
 function placed(doubts: readonly FileProblem[]): readonly string[] {
   return doubts.map((doubt) => describeProblems([doubt], null));
-}
-
-/** A definition that came as JSON has no lines. */
-function unplacedDoubts(definition: AppDefinition): readonly string[] {
-  return definitionDoubts(definition).map(({ path, message }) => `${shownPath(path)}: ${message}`);
 }
 
 /** Adds warnings about the parts of a definition that will probably not work as their author meant. */

@@ -56,7 +56,7 @@ export function appsOf(member: JudgedMember, payload: Payload) {
       listed,
       sinceMs: state === 'not-heard' || heard === null ? verdict.sinceMs : appSinceMs(heard, app),
       definition: definitions.get(app),
-      reason: (own) => withLeftFiles(reasonOf(listed, state, troubles(), own), app, member),
+      reason: (own) => withLeftFiles(reasonOf(listed, state, troubles(), own), own, app, member),
       advice: (waysBack) => {
         const [first] = troubles();
         if (first?.fetch) return troubleReason(first).next;

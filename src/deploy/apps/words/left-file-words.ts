@@ -1,6 +1,6 @@
 /** The leader's words for files that members still have although a signed definition has dropped them, and for their notices about files. */
 
-import { detailsOf, fewOf, getOrInsert, noticeText } from '../../../protocol/index.ts';
+import { detailsOf, fewOf, getOrInsert, noticeText, stayingText } from '../../../protocol/index.ts';
 import type { RolloutSentence } from '../../rollouts/methods/results.ts';
 import type { JudgedMember } from '../../rules.ts';
 
@@ -46,13 +46,19 @@ export function lostJournalSentences(members: readonly JudgedMember[]): RolloutS
     .map((text) => ({ text, next: null, mood: 'bad', fingerprint: null }));
 }
 
-/** The reason of an app on a member, with its notices and the files that the app has left there. */
-export function withLeftFiles(reason: string | null, app: string, member: JudgedMember): string | null {
+/** The reason of an app on a member, with its notices and the files that the app has left there. `own`: the member's words in the reason. */
+export function withLeftFiles(
+  reason: string | null,
+  own: string,
+  app: string,
+  member: JudgedMember,
+): string | null {
   const paths = leftFilesOf(member)?.named.flatMap((file) => (file.app === app ? [file.path] : [])) ?? [];
-  const notices = noticesOf(member).flatMap((notice) => (notice.app === app ? noticeText(notice) : []));
+  const notices = noticesOf(member).filter((notice) => notice.app === app);
+  const isSaid = reason !== null && own === stayingText(notices);
   const parts = [
     ...(reason === null ? [] : [reason]),
-    ...notices.filter((text) => !reason?.includes(text)),
+    ...notices.filter((notice) => !isSaid || stayingText([notice]) === '').map(noticeText),
     ...(paths.length === 0 ? [] : [`dropped, and still there: ${paths.join(', ')}`]),
   ];
   return parts.length === 0 ? null : parts.join('; ');

@@ -112,9 +112,7 @@ export function AppLine({ app: shown, member, status, children }: AppLineProps) 
                 The likely cause is {cause_seq === definition?.seq ? 'release' : 'version'} {cause_seq}.
               </p>
             )}
-            {output !== undefined && reason?.includes(output) !== true && (
-              <pre class="app-output">{output}</pre>
-            )}
+            {output !== undefined && !shown.is_output_in_reason && <pre class="app-output">{output}</pre>}
             {repaired && <p class="faint">{capitalised(repairWords(repaired, momentText(repaired.at)))}.</p>}
             {needs_tell_leader && (
               <p class="faint">
