@@ -114,6 +114,21 @@ describe('an upload', () => {
       expect(refusals).toBeGreaterThan(1);
     });
 
+    it.each([
+      ['the same size', 4_000],
+      ['another size', 3_000],
+    ])('does not resume the batch of another source, whose second file has %s', async (_title, size) => {
+      const photos = treeOf(15, (name) => noise(name, 4_000));
+      const { ref, objects } = madeSource(photos);
+      const [manifest, first] = objects as [Uint8Array, Uint8Array];
+      const { sources, uploads } = node.own.system;
+      sources.beginUpload(ref);
+      sources.put(ref.sha256, manifest);
+      const bytes = Buffer.concat(objects.slice(1, 4));
+      await uploads.put(ref, { sha256: refOf(first).sha256, offset: 0, bytes, parts: 15 });
+      await upload({ ...photos, 1: noise('retouched', size) });
+    });
+
     it('is refused for a batch that the source does not have', async () => {
       const { ref } = madeSource({ script });
       const client = await node.connect();

@@ -43,7 +43,7 @@ const noHolderMs = 5_000;
 const done = { ok: true, value: null } as const;
 
 export class Uploads implements SourceUploads {
-  /** By the hash of the object, the least recently continued first. */
+  /** By `keyOf`, the least recently continued first. */
   readonly #unfinished = new Map<string, UnfinishedObject>();
   /** Lasts from an upload's first round to its last. So an upload verifies each object once, and the next upload finds new damage. */
   readonly #secured = new WeakMap<Holding, Secured>();
@@ -104,7 +104,8 @@ export class Uploads implements SourceUploads {
     const [length, tag] = [packed?.size ?? size, packed?.tag];
     if (length > size)
       return refuse('invalid_request', `the packed form of ${sha256} is longer than the object`);
-    const begun = this.#unfinished.get(sha256);
+    const key = keyOf(holding, sha256, parts !== undefined);
+    const begun = this.#unfinished.get(key);
     const object =
       begun?.bytes.length === length && begun.tag === tag && begun.parts === parts
         ? begun
@@ -114,12 +115,12 @@ export class Uploads implements SourceUploads {
     if (offset > object.filledBytes) return done;
     object.bytes.set(bytes, offset);
     object.filledBytes = Math.max(object.filledBytes, offset + bytes.length);
-    this.#unfinished.delete(sha256);
+    this.#unfinished.delete(key);
     if (object.filledBytes === length)
       return this.#store(holding, objects, { ...piece, bytes: object.bytes }, pause);
     for (const oldest of this.#unfinished.keys())
       if (this.#unfinished.size >= unfinishedMax) this.#unfinished.delete(oldest);
-    this.#unfinished.set(sha256, object);
+    this.#unfinished.set(key, object);
     return done;
   }
 
@@ -150,7 +151,7 @@ export class Uploads implements SourceUploads {
       const held: ObjectRef[] = [];
       for (const object of objects.slice(start, start + turnObjectsMax))
         if (isHeld(object)) held.push(object);
-        else lacking.push(this.#withProgress(object));
+        else lacking.push(this.#withProgress(holding, object));
       const flushed = await this.#flush(held);
       if (!flushed.ok) return flushed;
       for (const { sha256 } of held) secured.set(sha256, 'flushed');
@@ -158,8 +159,9 @@ export class Uploads implements SourceUploads {
     return { ok: true, value: lacking };
   }
 
-  #withProgress(object: ObjectRef): LackingObject {
-    const { tag, parts, filledBytes: offset = 0 } = this.#unfinished.get(object.sha256) ?? {};
+  #withProgress(holding: Holding, object: ObjectRef): LackingObject {
+    const begun = (isBatch: boolean) => this.#unfinished.get(keyOf(holding, object.sha256, isBatch));
+    const { tag, parts, filledBytes: offset = 0 } = begun(false) ?? begun(true) ?? {};
     if (parts !== undefined) return { ...object, offset: 0, batch: { parts, tag, offset } };
     return tag === undefined ? { ...object, offset } : { ...object, offset: 0, packed: { tag, offset } };
   }
@@ -199,4 +201,9 @@ export class Uploads implements SourceUploads {
     const problem = objects.length === 0 ? null : await this.#needs.ports.blocks.flush(objects);
     return problem === null ? done : refuse('requirements_invalid', problem);
   }
+}
+
+/** An object is the same in every source. A batch is not, because other objects may follow its first. */
+function keyOf({ source }: Holding, sha256: string, isBatch: boolean): string {
+  return isBatch ? `${source.sha256} ${sha256}` : sha256;
 }
