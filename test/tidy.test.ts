@@ -8,6 +8,7 @@ import {
   checkErrorCodes,
   checkOperatorEvents,
   checkProblemCodes,
+  checkTableCells,
 } from './tidy/documents.ts';
 import { checkDaemonImports, checkFeatureOrder } from './tidy/features.ts';
 import { checkGlobals } from './tidy/globals.ts';
@@ -62,6 +63,7 @@ describe('the project', () => {
     ['gives a reason for every dependency', checkDependencies],
     ['uses one word for one thing in what operators read', checkWords],
     ['has no private words in its comments', checkCommentWords],
+    ['keeps the cells of its tables short', checkTableCells],
     ['has no dead link between its pages', checkLinks],
     ['has each file and folder that its pages name', checkNamedPaths],
     ['backs each guarantee with a rule, and with a check or a test', checkGuarantees],
@@ -108,6 +110,16 @@ describe('the check of words', () => {
       'docs/spec/a.md': 'A payload is signed.',
     });
     expect(checkWords(tree)).toEqual([]);
+  });
+});
+
+describe('the check of table cells', () => {
+  it.each([
+    [60, 0],
+    [61, 1],
+  ])('judges a cell of %i words', (words, count) => {
+    const tree = treeOf({ 'docs/a.md': `| a name | ${'word '.repeat(words)}|` });
+    expect(checkTableCells(tree)).toHaveLength(count);
   });
 });
 

@@ -68,6 +68,25 @@ export function checkDependencies(tree: Tree): readonly Finding[] {
   });
 }
 
+const cellWordsMax = 60;
+const generatedPages = ['docs/machines.md', 'docs/reference/methods.md'];
+
+/** A long cell is hard to read and cannot be linked to, so its text belongs in a section. */
+export function checkTableCells(tree: Tree): readonly Finding[] {
+  const isLong = (cell: string) => cell.trim().split(/\s+/).length > cellWordsMax;
+  return [...tree]
+    .filter(([path]) => /^(?:README|CONTRIBUTING|docs\/.*)\.md$/.test(path) && !generatedPages.includes(path))
+    .flatMap(([path, text]) =>
+      text
+        .split('\n')
+        .flatMap((line, index) =>
+          /^ *\|/.test(line) && line.split(/(?<!\\)\|/).some(isLong)
+            ? [`${path}:${index + 1} has a cell of more than ${cellWordsMax} words: make it a section`]
+            : [],
+        ),
+    );
+}
+
 interface Comparison {
   readonly document: string;
   /** Rows count only in sections whose heading matches. */
