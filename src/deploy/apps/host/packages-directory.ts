@@ -1,0 +1,27 @@
+/** For each app, the packages as they were before its change. */
+import { join } from 'node:path';
+import type { PackageNote, PackageNotes } from '../../ports.ts';
+import { failedFile } from './action-failure.ts';
+import { appsIn, readIfThere, writePrivately } from './state-files.ts';
+
+export function openPackageNotes(directory: string): PackageNotes {
+  const pathOf = (app: string) => join(directory, `${app}.json`);
+  return {
+    apps: () => appsIn(directory),
+    read(app) {
+      try {
+        return { ok: true, result: JSON.parse(readIfThere(pathOf(app)) ?? '{}') as PackageNote };
+      } catch (error) {
+        return failedFile(error, 'read', pathOf(app));
+      }
+    },
+    write(app, note) {
+      try {
+        writePrivately(pathOf(app), JSON.stringify(note));
+        return { ok: true, result: null };
+      } catch (error) {
+        return failedFile(error, 'written', pathOf(app));
+      }
+    },
+  };
+}
