@@ -3,6 +3,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { ChangesUnderWay } from '../../src/cli/changes-under-way.ts';
 import { requestOrFail } from '../../src/cli/context.ts';
+import { packageVersion } from '../../src/operator/index.ts';
 import { createEndpoint, createEphemeralIdentity } from '../../src/transport/index.ts';
 import { startNode } from '../operator/fixture.ts';
 import { ctl, temporaryDirectory } from './ctl.ts';
@@ -81,6 +82,11 @@ it.each([null, 7, {}, [{}]])('the result %j ends a command with bad_answer, in o
     expect([line, exitCode]).toEqual([line, 3]);
     expect(stderr).toMatch(/^error: [^\n]*the node's answer[^\n]*\n$/);
   }
+});
+
+it('reports its own TypeError as a bug when the node has its release', async () => {
+  const { run } = await pretendedNode(() => ({ result: null, release: packageVersion() }));
+  expect((await run('members')).stderr).toMatch(/^error: this is a bug in seedling-ctl .*TypeError.*\bat\b/s);
 });
 
 it.each([
