@@ -64,13 +64,6 @@ describe('a grove of the released version', () => {
     await leader.ask('apps', 'create', 'till', '--param', 'port', accept);
   });
 
-  it('gets no password inside a value from `set`, although its leader would publish that', async () => {
-    const leader = await place.start('office', { program: unpackReleased(place.directory('released')) });
-    await leader.ask('init');
-    const { stderr } = await leader.ctl('set', 'orders', 'shop:correct-horse@tcp(db:3306)/shop');
-    expect(stderr).toContain('--accept plain-secret');
-  });
-
   it.each(variations(leaderFirst, leaderLast))(
     'keeps its links and values when it is upgraded node by node, the %s',
     async (_title, order) => {
@@ -225,7 +218,7 @@ describe('a grove of the released version', () => {
         for (const view of ['status', 'members', 'history', 'params', 'apps list'])
           expect(await run(name, ...view.split(' '))).not.toBe('');
       }
-      await run('leader', 'apps', 'rollback', 'shop', '--on', 'clinic', '--yes');
+      await run('leader', 'apps', 'rollback', 'shop', '--on', 'clinic');
       expect(served('index.html')).toEqual(['page 3', 'page 2']);
       expect(await run('leader', 'apps', 'fleet')).toContain('shop');
       expect(await run('clinic', 'apps', 'show', 'shop')).toContain('idle');

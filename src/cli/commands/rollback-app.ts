@@ -9,7 +9,8 @@ import type { CommandContext } from '../context.ts';
 import { CtlError, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { type Output, safeSentence, showNotes } from '../output.ts';
-import { addGoingBackOptions, type GoingBackOptions, goBack } from '../releases/going-back.ts';
+import { addPublishOptions } from '../publish-options.ts';
+import { type GoingBackOptions, goBack } from '../releases/going-back.ts';
 import { withReleaseOutcome } from '../releases/release-outcome.ts';
 import { finishChange } from '../rollouts/finish-change.ts';
 import { levelOption } from './params.ts';
@@ -29,7 +30,7 @@ export function addRollbackCommand(apps: CtlCommand, run: Run): void {
     .addOption(levelOption('for this member or group (default: where the app is set)'))
     .addOption(new Option('--on-all', 'for the whole grove').conflicts('on'))
     .option('--dry-run', 'name the release, and publish nothing');
-  addGoingBackOptions(command).examples('shop', 'shop --to 14 --on sites').action(run(rollBack));
+  addPublishOptions(command).examples('shop', 'shop --to 14 --on sites').action(run(rollBack));
 }
 
 async function rollBack(context: CommandContext, app: string, options: RollbackOptions): Promise<void> {

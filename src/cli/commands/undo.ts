@@ -8,7 +8,8 @@ import { inTense, levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { type CtlCommand, collect, type Run } from '../help.ts';
 import { count, type Output, safe, showNotes, shownAsJson, showWarnings } from '../output.ts';
-import { addGoingBackOptions, type GoingBackOptions, goBack } from '../releases/going-back.ts';
+import { addPublishOptions } from '../publish-options.ts';
+import { type GoingBackOptions, goBack } from '../releases/going-back.ts';
 import { finishChange, finishShown } from '../rollouts/finish-change.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
@@ -47,7 +48,7 @@ export function addUndoCommands(grove: CtlCommand, run: Run): void {
       advisingRollback(wholeNumber),
     )
     .option('--dry-run', 'show what would change and publish nothing');
-  addGoingBackOptions(undo.examples('--wait', '19 --dry-run')).action(run(undoVersion));
+  addPublishOptions(undo.examples('--wait', '19 --dry-run')).action(run(undoVersion));
   const revert = grove
     .command('revert')
     .description('roll back to the values of an earlier version (leader only)')
@@ -67,7 +68,7 @@ export function addUndoCommands(grove: CtlCommand, run: Run): void {
     .option('--secrets', 'put back the secrets too, as far as this node can open them')
     .option('--dry-run', 'show what would change and publish nothing')
     .examples('12 --dry-run', '12 greeting', '12 --secrets --wait');
-  addGoingBackOptions(revert).action(run(revertParams));
+  addPublishOptions(revert).action(run(revertParams));
   grove
     .command('undone')
     .description('changes that members had, and that were lost in a takeover or a restore (leader only)')

@@ -14,7 +14,7 @@ export interface ClientHosts {
   readonly key?: ClientTarget['key'];
 }
 
-export interface Route extends Pick<SharedLine, 'connect' | 'request' | 'renew' | 'close' | 'fingerprint'> {
+export interface Route extends Pick<SharedLine, 'connect' | 'request' | 'renew' | 'close'> {
   /** Dials the one node whose events the client reads. Ids of events mean nothing on another node. */
   readonly dialFirst: Dial;
 }
@@ -69,9 +69,6 @@ export function routeOf(target: ClientTarget | ClientHosts): Route {
   };
   return {
     dialFirst: first.dial,
-    get fingerprint() {
-      return chosen.fingerprint;
-    },
     connect: async () => void (await find()),
     renew: () => chosen.line.renew(),
     async close() {

@@ -25,8 +25,6 @@ const aliveMsMax = 10_000;
 const requestsMax = 48;
 
 export class SharedLine {
-  /** Of the node that was reached last. */
-  fingerprint = '';
   readonly #dial: Dial;
   readonly #lines = new Set<Line>();
   readonly #closing = new Set<Promise<unknown>>();
@@ -117,7 +115,6 @@ export class SharedLine {
     const line: Line = { client: this.#dial(), requestCount: 0, aliveAt: null };
     const ended = line.client.then((client) => {
       line.aliveAt = Date.now();
-      this.fingerprint = client.fingerprint;
       return client.closed;
     });
     const forget = () => this.#hangUp(line);

@@ -1,18 +1,11 @@
-/** What `apps rollback`, `undo` and `revert` share: their options, and the wait for the files of an earlier release. */
+/** What `apps rollback`, `undo` and `revert` share: the wait for the files of an earlier release. */
 
-import { Option } from 'commander';
 import type { CommandContext } from '../context.ts';
 import { CtlError } from '../exit.ts';
-import type { CtlCommand } from '../help.ts';
-import { addPublishOptions, type PublishOptions, publishParams } from '../publish-options.ts';
+import { type PublishOptions, publishParams } from '../publish-options.ts';
 
 export interface GoingBackOptions extends PublishOptions {
   readonly dryRun?: true;
-}
-
-/** Scripts pass `--yes`, although these commands ask nothing: each risk is a guard. */
-export function addGoingBackOptions(command: CtlCommand): CtlCommand {
-  return addPublishOptions(command.addOption(new Option('--yes').hideHelp()));
 }
 
 type Publishing = Awaited<ReturnType<typeof publishParams>> & { readonly dry_run: true | undefined };

@@ -370,10 +370,10 @@ const lines = `
   office: apps deploy ~/stock.yaml --key ~/daily --on clinic-7 --message "Count the stock" --yes
   office: apps deploy ~/stock-next.yaml --key ~/daily --message "A new list" --yes
   office: apps rollback stock --dry-run
-  office: apps rollback stock --yes
+  office: apps rollback stock
   office: apps fleet stock
   office: history stock
-  office: undo --yes --wait
+  office: undo --wait
 
   office: apps deploy ~/stock.yaml --key ~/daily --message "The first list again" --yes --accept stale-checkout
   office: history stock
@@ -381,7 +381,7 @@ const lines = `
   office: apps fleet stock
   office: releases
 
-  office: apps rollback stock --yes
+  office: apps rollback stock
   office: apps fleet stock
   office: version
 

@@ -82,7 +82,7 @@ export const runMethods = {
       }
       if (hops === null) return refused('silent', 'it is off, or the leader knows no route to it');
       const way = hops.map(({ label }) => label).join(' or ');
-      return refused('silent', `no answer: ${way} is off, or has Grove 0.14.0 or older`);
+      return refused('silent', `no answer: ${way} is off`);
     },
   }),
   /** On the leader: writes a signed order into the audit log, and sends it to the member with this key. */
