@@ -3,9 +3,8 @@
  * became of the dials, and ends when nothing keeps it.
  */
 import { createSocket } from 'node:dgram';
-import { pathToFileURL } from 'node:url';
+import { createEndpoint, createEphemeralIdentity } from '../../../src/transport/index.ts';
 
-const { createEndpoint, createEphemeralIdentity } = await import(pathToFileURL(process.argv[2] ?? '').href);
 const endpoint = await createEndpoint({
   identity: createEphemeralIdentity(),
   listen: ['127.0.0.1:0'],
@@ -18,7 +17,10 @@ const asked = new Promise((resolve) => nameServer.once('message', resolve));
 const dial = (address) =>
   new Promise((resolve) => {
     const failed = (/** @type {{ kind: string }} */ { kind }) => resolve(kind);
-    endpoint.dial({ alpn: 'test/1', address, fingerprint: null }, { failed });
+    endpoint.dial(
+      { alpn: 'test/1', address, fingerprint: null },
+      { connected: () => resolve('connected'), failed },
+    );
   });
 
 const hanging = Array.from({ length: 8 }, (_, index) => dial(`site-${index}.example:7891`));
