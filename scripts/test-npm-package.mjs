@@ -89,6 +89,8 @@ function tryFile(user) {
   run(user, documented('in your project, from a packed file', 'docs/embedding.md'));
   checkPrograms(user);
   checkImport(user);
+  run(user, documented('in your project', 'README.md'));
+  run(user, `node --input-type=module --eval "import 'grove-node'; import 'zod'"`);
   writeFileSync(join(user.cwd, 'gossip.test.mts'), simulationExample);
   run(user, 'npm install --ignore-scripts typescript @types/node@26');
   run(user, 'tsc --strict --module nodenext --types node gossip.test.mts');
@@ -187,12 +189,22 @@ async function tryClone() {
   const [daemon = '', simulation = ''] = readme.take('in a clone, after npm ci').split('\n');
   await interruptAfter(daemon, inClone, /^ready fingerprint=/);
   execFileSync('bash', ['-c', simulation], inClone);
-  execFileSync(
-    'sh',
-    ['-ec', 'npm_config_prefix=$HOME npm link; ~/bin/seedling-ctl --version; ~/bin/seedlingd --version'],
-    inClone,
+  await tryGroveOfTwo(readme, inClone);
+  console.log('ok: in a fresh clone, the inspector, the daemon, a simulation and a grove of two work');
+}
+
+/**
+ * @param {PageBlocks} readme
+ * @param {User} inClone
+ */
+async function tryGroveOfTwo(readme, inClone) {
+  const [install, first, second] = readme.take('in a clone, to start two nodes').split('\n');
+  run(inClone, `export npm_config_prefix=$HOME\n${install}`);
+  await interruptAfter(`${first} wait`, inClone, /^ready /, () =>
+    interruptAfter(`${second} wait`, inClone, /^ready /, async () => {
+      assert.match(run(inClone, readme.take('in the same terminal')), /\nHello$/);
+    }),
   );
-  console.log('ok: in a fresh clone, the inspector, the daemon, a simulation and npm link work');
 }
 
 /**

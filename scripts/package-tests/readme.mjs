@@ -44,7 +44,10 @@ export async function tryReadme(site, image) {
   // The parts `real` and `tutorial` run the first two of these blocks, and `npm run test:npm-package` the others.
   page.take('on your computer, for a first app');
   page.take('on the leader');
+  page.take('in a clone, to start two nodes');
+  page.take('in the same terminal');
   page.take('in a clone');
+  page.take('in your project');
   page.take('in a clone, after npm ci');
   // `embedding.test.ts` runs the two programs.
   page.takeAfter('import { startNode }');
