@@ -27,7 +27,7 @@ import {
   checkPurposes,
   checkRegistryHosts,
 } from './tidy/repository.ts';
-import { forgetParsed, readTree, treeOf } from './tidy/tree.ts';
+import { checkPathPatterns, forgetParsed, readTree, treeOf } from './tidy/tree.ts';
 import { checkWatchers } from './tidy/watchers.ts';
 import { checkCommentWords, checkWords } from './tidy/words.ts';
 import { checkRawTimers, checkXState } from './tidy/xstate.ts';
@@ -47,6 +47,7 @@ describe('the project', () => {
     ['imports one way between its layers, and packages only where they belong', checkImports],
     ['imports one way between the features of deploying', checkFeatureOrder],
     ['imports deploying in few files of the daemon', checkDaemonImports],
+    ['has a file for each pattern of these checks', checkPathPatterns],
     ['has no files that import each other', checkCircles],
     ['defines each exported name of the node and the daemon once', checkExportedNames],
     ['gives programs their values without deploying', checkWatchers],
@@ -210,7 +211,8 @@ describe('the check of features', () => {
   it.each([
     ['a later feature', 'apps/actors/a.ts', "import { b } from '../../trials/actors/b.ts';"],
     ['a type of a later feature', 'files/rules/a.ts', "import type { B } from '../../apps/rules/b.ts';"],
-    ['the methods of its own feature', 'trials/actors/a.ts', "import { b } from '../methods/b.ts';"],
+    ['the methods', 'trials/actors/a.ts', "import { b } from '../../operate/methods/b.ts';"],
+    ['a later folder of operating', 'operate/review/a.ts', "import { b } from '../publish/b.ts';"],
     ['the rules of all features', 'releases/rules/a.ts', "import { b } from '../../rules.ts';"],
     ['a later feature among the gathered ports', 'ports.ts', "export type * from './trials/ports/b.ts';"],
     ['a value in a shared file', 'actors/resources.ts', "import { b } from '../apps/actors/b.ts';"],
@@ -227,10 +229,15 @@ describe('the check of features', () => {
     expect(checkDaemonImports(daemonOf(16))).toHaveLength(16);
   });
 
-  it('lets an earlier feature pass, and any feature in methods', () => {
+  it('lets an earlier feature pass, and any feature in operating', () => {
     expect(findingsOf('trials/actors/a.ts', "import { b } from '../../apps/actors/b.ts';")).toEqual([]);
-    expect(findingsOf('files/methods/a.ts', "import { b } from '../../releases/words/b.ts';")).toEqual([]);
+    expect(findingsOf('operate/words/a.ts', "import { b } from '../../releases/rules/b.ts';")).toEqual([]);
   });
+});
+
+it('finds the patterns whose files have gone', () => {
+  const moved = new Map([...project].filter(([path]) => path !== 'src/library/watch-value.ts'));
+  expect(checkPathPatterns(moved)).toEqual([expect.stringContaining('watch')]);
 });
 
 describe('the check of circles', () => {
@@ -514,7 +521,7 @@ describe('the checks of the repository', () => {
 describe('the check of watchers', () => {
   it('finds a type of deploying that another file brings in', () => {
     const tree = treeOf({
-      'src/daemon/library/config.ts': "import { a } from '../a.ts';",
+      'src/library/config.ts': "import { a } from '../daemon/a.ts';",
       'src/daemon/a.ts': "import type { B } from '../deploy/b.ts';",
     });
     expect(checkWatchers(tree)).toEqual([expect.stringContaining('src/daemon/a.ts → src/deploy/b.ts')]);

@@ -3,7 +3,7 @@
 import type { AnswerOf } from '../daemon/methods/index.ts';
 import type { ValueSource } from '../operator/index.ts';
 
-export type { RolloutAnswer, TrialAnswer } from '../deploy/rollouts/methods/wait/wait-types.ts';
+export type { RolloutAnswer, TrialAnswer } from '../deploy/operate/contract/wait-types.ts';
 export type GroveStatusAnswer = AnswerOf<'/grove/status'>;
 export type PublishedAnswer = AnswerOf<'/grove/params/apply'>;
 

@@ -5,7 +5,7 @@
  */
 
 import type { AnswerOf, MethodName } from '../daemon/methods/index.ts';
-import type { AppParamView } from '../deploy/apps/methods/results.ts';
+import type { AppParamView } from '../deploy/operate/contract/app-results.ts';
 import { type OperatorClient, OperatorError } from '../operator/index.ts';
 import { isObject } from '../protocol/index.ts';
 import { naturalOrder } from '../text/index.ts';

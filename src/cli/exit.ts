@@ -1,5 +1,5 @@
 /** How a command ends: the exit codes, and the one error that carries one. */
-import type { WaitFailure } from '../deploy/rollouts/methods/wait/wait-types.ts';
+import type { WaitFailure } from '../deploy/operate/contract/wait-types.ts';
 import type { Json, Refusal } from '../protocol/types.ts';
 
 export const exitCodes = {

@@ -12,18 +12,18 @@ import {
 } from '../../actors/index.ts';
 import { failingChildren } from '../../machines/index.ts';
 import { OpenSecrets } from '../deploy/apps/host/open-secrets.ts';
-import { definitionsActor } from '../deploy/apps/methods/definitions-actor.ts';
-import type { DefinitionsDirectory } from '../deploy/apps/methods/definitions-directory.ts';
 import type { SystemApps } from '../deploy/helper/node/system-apps.ts';
+import { definitionsActor } from '../deploy/operate/local/definitions-actor.ts';
+import type { DefinitionsDirectory } from '../deploy/operate/local/definitions-directory.ts';
 import type { DeployNodeStore } from '../deploy/store/index.ts';
+import { apart } from '../library/apart.ts';
+import type { WarnProgram } from '../library/warn-program.ts';
+import { type NotifyOptions, notifierProblems, provideNotifier } from '../notifier/provide-notifier.ts';
 import { type Problem, wantedVersion } from '../operator/index.ts';
 import { type Clock, type NodeLog, rejoinRouteNote, type Signer } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
 import { DiskWatch } from './disk-watch.ts';
-import { apart } from './library/apart.ts';
-import type { WarnProgram } from './library/warn-program.ts';
 import type { InspectedParts } from './node-inspector.ts';
-import { type NotifyOptions, notifierProblems, provideNotifier } from './notifier/provide-notifier.ts';
 import { foreignTokenProblems, provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
 
@@ -53,7 +53,7 @@ export function daemonActors(
   parts: ActorParts,
 ): Children<ActorRow> {
   const { system, served, store, endpoint, signer, systemApps, definitions, log, warn } = parts;
-  const refused = typeof joinRefused === 'function' ? apart(joinRefused) : undefined;
+  const refused = typeof joinRefused === 'function' ? apart(clock, joinRefused) : undefined;
   const isHealed = () => store.note(rejoinRouteNote) != null;
   const ofForeignToken = foreignTokenProblems(join, store);
   const { supervisor } = system;

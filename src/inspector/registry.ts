@@ -3,9 +3,9 @@
  * their own, so the number of series does not grow with a healthy grove.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { FleetTroubles } from '../deploy/apps/methods/fleet-results.ts';
-import type { MemberStatus, RolloutCounts } from '../deploy/rollouts/methods/results.ts';
-import type { TrialState } from '../deploy/trials/words/trial-state.ts';
+import type { FleetTroubles } from '../deploy/operate/contract/fleet-results.ts';
+import type { MemberStatus, RolloutCounts } from '../deploy/operate/contract/rollout-results.ts';
+import type { TrialState } from '../deploy/operate/contract/trial-state.ts';
 import { residentBytes } from '../files/index.ts';
 import type { GroveState, GroveStatus } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';

@@ -4,13 +4,11 @@ import { createHash, createPrivateKey, createPublicKey } from 'node:crypto';
 import { fdatasyncSync, rmSync } from 'node:fs';
 import { createGroveSystem, type SettledRequest } from '../../actors/index.ts';
 import type { ActorFailure } from '../../machines/index.ts';
-import { findAdvice } from '../../src/daemon/problems/advice.ts';
-import { findProblems } from '../../src/daemon/problems/problems.ts';
 import type { AppAsk } from '../../src/deploy/apps/rules/app-types.ts';
 import { brotli } from '../../src/deploy/files/brotli.ts';
+import type { Rollout } from '../../src/deploy/operate/contract/rollout-results.ts';
+import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import type { BlockStore, DefinitionVerifier, DeployStore } from '../../src/deploy/ports.ts';
-import type { Rollout } from '../../src/deploy/rollouts/methods/results.ts';
-import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
 import { createDeploySystem, type DeploySystem, type DeploySystemOptions } from '../../src/deploy/system.ts';
 import type {
@@ -21,6 +19,8 @@ import type {
   Signer,
   StoredEvent,
 } from '../../src/ports/index.ts';
+import { findAdvice } from '../../src/problems/advice.ts';
+import { findProblems } from '../../src/problems/problems.ts';
 import { fingerprintOfKey } from '../../src/protocol/index.ts';
 import type { Change, Json, RequestActor } from '../../src/protocol/types.ts';
 import { emptyDatabase } from '../../src/simulation/world/genesis.ts';

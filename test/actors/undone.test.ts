@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { namedVersion } from '../../actors/index.ts';
-import { dismissUndone, undoneVersions } from '../../src/daemon/problems/changes-undone.ts';
+import { dismissUndone, undoneVersions } from '../../src/problems/changes-undone.ts';
 import {
   openKey,
   openWith,

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
-import { listApps, showApp } from '../../src/deploy/apps/methods/app-views.ts';
+import { listApps, showApp } from '../../src/deploy/operate/local/app-views.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { ctl } from './ctl.ts';
 

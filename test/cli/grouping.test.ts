@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { showProblems } from '../../src/cli/commands/grove-text.ts';
 import { showSentences } from '../../src/cli/commands/rollout.ts';
 import { createOutput, type Output } from '../../src/cli/output.ts';
-import { describeMember } from '../../src/deploy/rollouts/words/member-words.ts';
+import { describeMember } from '../../src/deploy/operate/words/member-words.ts';
 import { problemOf } from '../../src/protocol/index.ts';
 
 const sites = [1, 2, 3, 4, 5].map((number) => ({

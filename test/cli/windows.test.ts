@@ -1,7 +1,7 @@
 /** What the leader's commands say about maintenance windows. The members are real nodes, on a Thursday at noon. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
-import { progressOf } from '../../src/deploy/rollouts/methods/version-progress.ts';
+import { progressOf } from '../../src/deploy/operate/fleet/version-progress.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { type OperatorNode, startNode } from '../operator/fixture.ts';
 import { ctl } from './ctl.ts';

@@ -2,15 +2,15 @@
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { GroveSystem } from '../../actors/index.ts';
-import type { ControlSources } from '../../src/daemon/control/control-sources.ts';
 import { InvitedDials } from '../../src/daemon/control/invited-dials.ts';
 import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
-import { singleHubAdvice } from '../../src/daemon/problems/reach.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
 import { enrolmentLimits } from '../../src/operator/enrolment/limits.ts';
 import { passingAlpn } from '../../src/operator/enrolment/passing-member.ts';
 import { currentPayload, wantedVersion } from '../../src/operator/grove-view.ts';
 import { askToEnrol, connectOver } from '../../src/operator/index.ts';
+import type { ControlSources } from '../../src/problems/control-sources.ts';
+import { singleHubAdvice } from '../../src/problems/reach.ts';
 import {
   decodeEnrolmentToken,
   decodeInvite,

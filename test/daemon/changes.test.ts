@@ -2,8 +2,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { failedOn } from '../../src/deploy/releases/methods/undo.ts';
-import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
+import { failedOn } from '../../src/deploy/operate/going-back/undo.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 

@@ -3,7 +3,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { silentNodeLog } from '../../src/daemon/log.ts';
-import { DefinitionsDirectory } from '../../src/deploy/apps/methods/definitions-directory.ts';
+import { DefinitionsDirectory } from '../../src/deploy/operate/local/definitions-directory.ts';
 import { StoreError } from '../../src/store/index.ts';
 import { TestGrove } from '../actors/test-grove.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';

@@ -2,8 +2,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { listApps, listMappings, showApp } from '../../src/deploy/apps/methods/app-views.ts';
-import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
+import { listApps, listMappings, showApp } from '../../src/deploy/operate/local/app-views.ts';
 import { wantedVersion } from '../../src/operator/grove-view.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { isLongRun } from '../long-run.ts';

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { logEvents } from '../../src/daemon/log-events.ts';
 import { journalLine } from '../../src/daemon/program/journal.ts';
-import { eventWarning } from '../../src/deploy/apps/words/event-warnings.ts';
+import { eventWarning } from '../../src/deploy/operate/words/event-warnings.ts';
 import type { NodeLog } from '../../src/ports/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 

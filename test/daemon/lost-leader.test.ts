@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { relayStateOf } from '../../actors/index.ts';
 import { recoveryKeyPlaceNote } from '../../actors/payloads/leader-notes.ts';
 import { revocationReportersNote } from '../../actors/payloads/stored-grove.ts';
-import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import { openStore } from '../../src/store/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, vi } from 'vitest';
-import { postMessage } from '../../src/daemon/notifier/post-message.ts';
+import { postMessage } from '../../src/notifier/post-message.ts';
 import { startReceiver } from '../support/receiver.ts';
 import { codesOf, operatedNode } from './secret-nodes.ts';
 

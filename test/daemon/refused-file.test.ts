@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { refusedFile } from '../../src/deploy/apps/methods/definitions-directory.ts';
+import { refusedFile } from '../../src/deploy/operate/local/definitions-directory.ts';
 import { temporaryDirectory } from '../cli/ctl.ts';
 
 // g[verify report.refused-file]

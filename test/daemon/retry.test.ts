@@ -2,8 +2,8 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { listApps } from '../../src/deploy/apps/methods/app-views.ts';
-import { readFleet } from '../../src/deploy/apps/methods/read-fleet.ts';
+import { readFleet } from '../../src/deploy/operate/fleet/read-fleet.ts';
+import { listApps } from '../../src/deploy/operate/local/app-views.ts';
 import { temporaryDirectory } from '../cli/ctl.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode, payloadOf } from './secret-nodes.ts';
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Three = [OperatedNode, OperatedNode, OperatedNode];

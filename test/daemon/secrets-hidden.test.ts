@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { renderTemplate } from '../../src/deploy/apps/index.ts';
-import { listApps } from '../../src/deploy/apps/methods/app-views.ts';
+import { listApps } from '../../src/deploy/operate/local/app-views.ts';
 import { helperNames } from '../../src/protocol/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { releasesOf } from '../../src/deploy/releases/methods/releases.ts';
+import { releasesOf } from '../../src/deploy/operate/fleet/releases.ts';
 import { historyVersionsMax } from '../../src/protocol/limits.ts';
 import { SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
 import { createEphemeralIdentity } from '../../src/transport/index.ts';

@@ -1,7 +1,7 @@
 /** The texts by which the view Apps and `apps fleet` count an app's sites. */
 import { expect, it } from 'vitest';
-import type { FollowedValue, FollowedValues } from '../../src/deploy/apps/methods/running-values.ts';
-import { RunningWords } from '../../src/deploy/apps/words/running-words.ts';
+import type { FollowedValue, FollowedValues } from '../../src/deploy/operate/contract/fleet-results.ts';
+import { RunningWords } from '../../src/deploy/operate/words/running-words.ts';
 
 const shared = (name: string, value: number): FollowedValue => ({
   name,

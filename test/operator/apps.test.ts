@@ -1,7 +1,7 @@
 /** The operator methods for apps and mappings: their answers and refusals. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema, definitionToJson } from '../../src/deploy/apps/index.ts';
-import { listApps, showApp } from '../../src/deploy/apps/methods/app-views.ts';
+import { listApps, showApp } from '../../src/deploy/operate/local/app-views.ts';
 import type { ClosableOperatorClient } from '../../src/operator/index.ts';
 import { type OperatorNode, startNode } from './fixture.ts';
 

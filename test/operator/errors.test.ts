@@ -30,7 +30,7 @@ describe('docs/reference/errors.md', () => {
       'cli/commands/apply.ts',
       'cli/apply/take-turns.ts',
       'cli/apply/unconfirmed.ts',
-      'deploy/rollouts/methods/wait/wait-failures.ts',
+      'deploy/operate/wait/wait-failures.ts',
       'cli/program.ts',
       'cli/answer-types.ts',
       'cli/connect.ts',

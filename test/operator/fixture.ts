@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import type { GroveEvent } from '../../machines/grove-events.ts';
 import { servedNodeOf } from '../../src/daemon/control/node-control.ts';
-import type { NodeControl } from '../../src/daemon/library/checked-control.ts';
-import { controlOf } from '../../src/daemon/library/checked-control.ts';
 import { methods } from '../../src/daemon/methods/index.ts';
 import type { DeployNode } from '../../src/deploy/method.ts';
 import type { BlockStore } from '../../src/deploy/ports.ts';
+import type { NodeControl } from '../../src/library/checked-control.ts';
+import { controlOf } from '../../src/library/checked-control.ts';
 import type { PeerStatus } from '../../src/operator/index.ts';
 import {
   type AuthorisedKeys,

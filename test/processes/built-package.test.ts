@@ -57,7 +57,7 @@ it('a stack trace names the function, and its line in the sources', async () => 
   const stack = await run(`import { startNode } from 'grove-node';
     await startNode({}).catch(({ stack }) => console.log(stack));`);
   const [, file = '', line] = /at readOptions \((.+\.ts):(\d+):/.exec(stack) ?? [];
-  expect(file).toBe(join(root, 'src/daemon/library/read-options.ts'));
+  expect(file).toBe(join(root, 'src/daemon/read-options.ts'));
   expect(readFileSync(file, 'utf8').split('\n')[Number(line) - 1]).toContain('throw new TypeError');
 });
 

@@ -1,6 +1,6 @@
 /** Forming a grove of real nodes, and publishing to it. */
 import { expect, vi } from 'vitest';
-import type { Rollout } from '../../src/deploy/rollouts/methods/results.ts';
+import type { Rollout } from '../../src/deploy/operate/contract/rollout-results.ts';
 import type { PeerStatus } from '../../src/operator/served-node.ts';
 import { askUntil, connectLocally, type Daemon, deadlineMs, type Place } from './support.ts';
 

@@ -6,7 +6,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, type ExpectStatic, it as plain, type TestContext } from 'vitest';
-import type { Rollout } from '../../src/deploy/rollouts/methods/results.ts';
+import type { Rollout } from '../../src/deploy/operate/contract/rollout-results.ts';
 import type { EventLine } from '../../src/operator/index.ts';
 import { isLongRun, variations } from '../long-run.ts';
 import { type Cable, canSeparate, layCable, type Machine } from './namespaces.ts';

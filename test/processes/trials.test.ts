@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Rollout } from '../../src/deploy/rollouts/methods/results.ts';
-import type { TrialStatus } from '../../src/deploy/trials/methods/results.ts';
+import type { Rollout } from '../../src/deploy/operate/contract/rollout-results.ts';
+import type { TrialStatus } from '../../src/deploy/operate/contract/trial-results.ts';
 import { Notes } from './apps-support.ts';
 import { allLinked, appsReported } from './publishing.ts';
 import { confirmWithin, createPlace, type Daemon, deadlineMs, type Place } from './support.ts';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, openedBy, payloadOf } from '../daemon/secret-nodes.ts';
 

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
-import { rolloutOf } from '../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import { signedPayloadOf } from '../../src/operator/grove-view.ts';
 import type { Json, SignedPayload } from '../../src/protocol/index.ts';
 import { type Identity, loadIdentity } from '../../src/transport/index.ts';

@@ -2,17 +2,44 @@
 import { posix } from 'node:path';
 import { localImports } from './circles.ts';
 import { importsOf } from './imports.ts';
-import { codeFiles, type Finding, type Tree } from './tree.ts';
+import { codeFiles, type Finding, pathsLike, type Tree } from './tree.ts';
 
 /** Each imports only those before it. */
 const features = ['files', 'apps', 'run', 'helper', 'rollouts', 'trials', 'releases'];
 
 /** The resources, ports and events that all features share. They lie below the features, and name only types of them. */
-const shared =
-  /^src\/deploy\/(actors\/(resources|deploy-ports)\.ts|ports\/deploy-\w+\.ts|machine\/deploy-events\.ts)$/;
+const shared = pathsLike(
+  'src/deploy/actors/resources.ts',
+  'src/deploy/actors/deploy-ports.ts',
+  'src/deploy/ports/deploy-',
+  'src/deploy/machine/deploy-events.ts',
+);
 
-/** The `methods` and `words` of all features, and the files that put the features together. */
-const top = /^src\/deploy\/(\w+\/(methods|words)\/|[\w-]+\.ts$|store\/index\.ts$|actors\/extend-commit\.ts$)/;
+/** The files that put the features together. */
+const together = pathsLike(
+  /^src\/deploy\/[\w-]+\.ts$/,
+  'src/deploy/store/index.ts',
+  'src/deploy/actors/extend-commit.ts',
+);
+
+/** What operators ask of deploying lies above all features. These folders too import only those before them. */
+const operate = [
+  'contract',
+  'words',
+  'local',
+  'fleet',
+  'review',
+  'publish',
+  'changes',
+  'going-back',
+  'wait',
+  'methods',
+].map((folder) => `operate/${folder}`);
+
+const order = [...features, 'the files of src/deploy itself', ...operate];
+const folders = order.map((folder, rank) =>
+  rank === features.length ? together : pathsLike(`src/deploy/${folder}/`),
+);
 
 export function checkFeatureOrder(tree: Tree): readonly Finding[] {
   return codeFiles(tree)
@@ -23,8 +50,8 @@ export function checkFeatureOrder(tree: Tree): readonly Finding[] {
       return importsOf(path, text).flatMap(({ specifier, isType, line }) => {
         const target = posix.join(posix.dirname(path), specifier);
         if (!specifier.startsWith('.') || (rankOf(target) ?? rank) <= rank) return [];
-        if (shared.test(path) && isType && rankOf(target) !== features.length) return [];
-        return [`${path}:${line} imports ${target}: the order is ${features.join(', ')}, methods and words`];
+        if (shared.test(path) && isType && (rankOf(target) ?? rank) < features.length) return [];
+        return [`${path}:${line} imports ${target}: the order is ${order.join(', ')}`];
       });
     });
 }
@@ -34,8 +61,7 @@ function rankOf(path: string): number | null {
   if (shared.test(path)) return -1;
   // This file gathers the ports of `files` and `apps`.
   if (path === 'src/deploy/ports.ts') return features.indexOf('apps');
-  if (top.test(path)) return features.length;
-  const rank = features.findIndex((feature) => path.startsWith(`src/deploy/${feature}/`));
+  const rank = folders.findIndex((folder) => folder.test(path));
   return rank < 0 ? null : rank;
 }
 

@@ -1,5 +1,15 @@
 /** Time, randomness, the environment and the terminal belong to a few layers; everyone else is handed them. */
-import { codeFiles, type Finding, isNode, lineAt, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
+import {
+  codeFiles,
+  type Finding,
+  isNode,
+  lineAt,
+  parse,
+  pathsLike,
+  type SyntaxNode,
+  type Tree,
+  walk,
+} from './tree.ts';
 
 type Kind = 'clock' | 'timers' | 'randomness' | 'environment' | 'console';
 
@@ -22,6 +32,9 @@ const kinds: { readonly [name: string]: Kind } = {
 /** Programs own the outside world; adapters own the clock and the timers they offer to others. */
 const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/daemon/': ['clock', 'timers', 'environment', 'console'],
+  'src/library/': ['clock', 'timers'],
+  'src/notifier/': ['clock', 'timers'],
+  'src/problems/': ['clock', 'timers'],
   'src/cli/': ['clock', 'timers', 'environment', 'console'],
   'src/demo/': ['clock', 'timers', 'environment', 'console'],
   'src/deploy/helper/seedling-helper.ts': ['clock', 'timers', 'environment'],
@@ -31,9 +44,9 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
   // Runs in a command or a program, and never among the actors.
-  'src/deploy/rollouts/methods/wait/': ['clock', 'timers'],
+  'src/deploy/operate/wait/': ['clock', 'timers'],
   // Runs only in the daemon, and gives the event loop a turn between two files.
-  'src/deploy/apps/methods/definitions-directory.ts': ['clock', 'timers'],
+  'src/deploy/operate/local/definitions-directory.ts': ['clock', 'timers'],
   'src/deploy/apps/host/': ['timers'],
   'src/deploy/run/host/': ['timers'],
   'src/deploy/apps/definitions/': ['timers'],
@@ -41,12 +54,14 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/inspector/web/': ['clock', 'timers', 'console'],
 };
 
+const ownedKinds = Object.entries(owners).map(([prefix, owned]) => ({ files: pathsLike(prefix), owned }));
+
 export function checkGlobals(tree: Tree): readonly Finding[] {
   return codeFiles(tree)
     .filter(([path]) => /^(src|machines|actors)\//.test(path))
     .flatMap(([path, text]) => {
       const findings: Finding[] = [];
-      const owned = Object.entries(owners).find(([prefix]) => path.startsWith(prefix))?.[1] ?? [];
+      const owned = ownedKinds.find(({ files }) => files.test(path))?.owned ?? [];
       walk(parse(path, text), (node, parent, property) => {
         if (node.operator === 'instanceof' && nameOf(node.right) === 'Error')
           findings.push(

@@ -1,7 +1,28 @@
 /** Within the node and the daemon an exported name has one definition, so that a search for it finds one thing. */
-import { codeFiles, type Finding, isNode, lineAt, parse, type SyntaxNode, type Tree } from './tree.ts';
+import {
+  codeFiles,
+  type Finding,
+  isNode,
+  lineAt,
+  parse,
+  pathsLike,
+  type SyntaxNode,
+  type Tree,
+} from './tree.ts';
 
-const nodeAndDaemon = /^(machines|actors|src\/(protocol|ports|keys|transport|store|operator|daemon))\//;
+const folders = [
+  'protocol',
+  'ports',
+  'keys',
+  'transport',
+  'store',
+  'operator',
+  'daemon',
+  'library',
+  'problems',
+  'notifier',
+];
+const nodeAndDaemon = pathsLike('machines/', 'actors/', ...folders.map((folder) => `src/${folder}/`));
 
 /** Overloads, and a value with a type of its name in the same file, are one definition. A re-export is none. */
 export function checkExportedNames(tree: Tree): readonly Finding[] {

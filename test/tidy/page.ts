@@ -1,12 +1,13 @@
 /** The inspector's page keeps to its own content security: no style and no script but from files, no text taken for markup. */
-import { type Finding, isNode, lineAt, parse, type Tree, walk } from './tree.ts';
+import { type Finding, isNode, lineAt, parse, pathsLike, type Tree, walk } from './tree.ts';
 
+const pageFile = pathsLike('src/inspector/web/');
 const forbidden = new Set(['style', 'dangerouslySetInnerHTML']);
 const inHtml = /<style\b|\sstyle\s*=|\son[a-z]+\s*=\s*"|<script(?![^>]*\ssrc=)/gi;
 
 export function checkPage(tree: Tree): readonly Finding[] {
   return [...tree]
-    .filter(([path]) => path.startsWith('src/inspector/web/'))
+    .filter(([path]) => pageFile.test(path))
     .flatMap(([path, text]) => {
       if (path.endsWith('.html')) {
         return [...text.matchAll(inHtml)].map(

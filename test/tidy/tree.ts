@@ -51,6 +51,22 @@ export function codeFiles(tree: Tree): readonly (readonly [path: string, text: s
   return [...tree].filter(([path]) => /\.(ts|tsx|mjs)$/.test(path));
 }
 
+const namedPaths: RegExp[] = [];
+
+/** Tests a path against these patterns, or these beginnings. `checkPathPatterns` reports each one that has outlived its files. */
+export function pathsLike(...given: readonly (RegExp | string)[]): { test(path: string): boolean } {
+  const patterns = given.map((one) => (typeof one === 'string' ? new RegExp(`^${RegExp.escape(one)}`) : one));
+  namedPaths.push(...patterns);
+  return { test: (path) => patterns.some((pattern) => pattern.test(path)) };
+}
+
+/** A check whose files have moved away would pass for ever. */
+export function checkPathPatterns(tree: Tree): readonly Finding[] {
+  return namedPaths
+    .filter((pattern) => !tree.keys().some((path) => pattern.test(path)))
+    .map((pattern) => `test/tidy:1 has the pattern ${pattern}, which matches no file`);
+}
+
 /** Throws when the file does not parse: a check must not pass over what it cannot read. */
 export function parse(path: string, text: string): SyntaxNode {
   const known = parsed.get(text);

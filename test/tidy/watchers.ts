@@ -1,8 +1,12 @@
 /** `node.watch` and `node.config` are the bare node's: no chain of imports leads from them into deploying. Types count as well. */
 import { localImports } from './circles.ts';
-import { codeFiles, type Finding, type Tree } from './tree.ts';
+import { codeFiles, type Finding, pathsLike, type Tree } from './tree.ts';
 
-const watcherFile = /^src\/daemon\/library\/(watch-value|config[\w-]*|kept-config)\.ts$/;
+const watcherFile = pathsLike(
+  'src/library/watch-value.ts',
+  'src/library/config',
+  'src/library/kept-config.ts',
+);
 
 export function checkWatchers(tree: Tree): readonly Finding[] {
   const texts = new Map(codeFiles(tree));

@@ -2,7 +2,16 @@
  * One word for one thing in the sentences that operators read: help, messages, problems, log lines and the manual.
  * JSON fields, codes, events and commands keep their released names, and the specification its technical terms. Comments have a list of their own.
  */
-import { codeFiles, type Finding, lineAt, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
+import {
+  codeFiles,
+  type Finding,
+  lineAt,
+  parse,
+  pathsLike,
+  type SyntaxNode,
+  type Tree,
+  walk,
+} from './tree.ts';
 
 /** A word that is part of a name, as in `grove.payload-applied` or `--seq`, does not count. */
 const word = (pattern: string) => new RegExp(`(?<![-_./\\w])(?:${pattern})(?![-_/=\\w]|\\.\\w)`, 'gi');
@@ -35,7 +44,7 @@ const bannedInManual: typeof banned = [
 
 /** Remarks on older releases stand in one page. */
 const releaseNumber = /(?<![.\d])0\.[1-9]\d*\.\d+(?![.\d])/g;
-const pagesOnReleases = /^docs\/(?:reference\/)?upgrading\.md$/;
+const pagesOnReleases = pathsLike('docs/upgrading.md', 'docs/reference/upgrading.md');
 
 /** Retired in what the programs print. These also count inside backticks, where commands stand. */
 const bannedInCode: typeof banned = [
@@ -54,8 +63,25 @@ const bannedInComments: typeof banned = [
 /** The page has its own tests, and the simulation speaks to developers. */
 const codeForOperators = /^(?:machines|actors|src(?!\/inspector\/(?:web|charts)\/|\/simulation\/))\//;
 /** The reference of the methods is for programmers, and has the comments of the code. */
-const manual =
-  /^README\.md$|^docs\/(?:README|apps|deploying|example-repository|files|inspector|install|monitoring|operating|recipes|reference(?!\/methods)|tutorial|upgrading|web-apps)\b.*\.md$/;
+const manual = pathsLike(
+  'README.md',
+  /^docs\/reference\/(?!methods).*\.md$/,
+  ...[
+    'README',
+    'apps',
+    'deploying',
+    'example-repository',
+    'files',
+    'inspector',
+    'install',
+    'monitoring',
+    'operating',
+    'recipes',
+    'tutorial',
+    'upgrading',
+    'web-apps',
+  ].map((name) => new RegExp(`^docs/${name}\\b.*\\.md$`)),
+);
 
 export function checkWords(tree: Tree): readonly Finding[] {
   const inCode = codeFiles(tree)

@@ -1,5 +1,17 @@
 /** XState is used through its documented interface, and one function makes the actors of a node. */
-import { codeFiles, type Finding, isNode, lineAt, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
+import {
+  codeFiles,
+  type Finding,
+  isNode,
+  lineAt,
+  parse,
+  pathsLike,
+  type SyntaxNode,
+  type Tree,
+  walk,
+} from './tree.ts';
+
+const actorFile = pathsLike('actors/', /^src\/deploy\/\w+\/actors\//);
 
 /** XState exports these names without an underscore, and documents none of them. */
 const undocumented = new Set(['scheduler', 'mailbox', 'actionExecutor']);
@@ -41,7 +53,7 @@ const unsupervised = new Map([
 
 export function checkRawTimers(tree: Tree): readonly Finding[] {
   return codeFiles(tree)
-    .filter(([path]) => /^(src\/deploy\/\w+\/)?actors\//.test(path))
+    .filter(([path]) => actorFile.test(path))
     .flatMap(([path, text]) => {
       const findings = new Set<Finding>();
       walk(parse(path, text), (node) => {

@@ -4,9 +4,9 @@
  * A value behind a freeze fails every run: its members are there, and nothing publishes it when the freeze ends.
  */
 
-import type { AskedValue } from '../../deploy/rollouts/methods/publish/results.ts';
-import { appliedValues } from '../../deploy/rollouts/methods/wait/asked-values.ts';
-import { leftOutFailure } from '../../deploy/rollouts/methods/wait/wait-failures.ts';
+import type { AskedValue } from '../../deploy/operate/contract/publish-results.ts';
+import { appliedValues } from '../../deploy/operate/fleet/asked-values.ts';
+import { leftOutFailure } from '../../deploy/operate/wait/wait-failures.ts';
 import type { PlannedRequest } from '../../settings/index.ts';
 import type { PublishedAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';

@@ -2,7 +2,6 @@
 
 import { statSync } from 'node:fs';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
-import type { AppApplied, AppPreviewed } from '../../deploy/apps/methods/results.ts';
 import {
   type AppDefinition,
   durationText,
@@ -11,6 +10,7 @@ import {
   parseDuration,
   shownStep,
 } from '../../deploy/apps/rules/index.ts';
+import type { AppApplied, AppPreviewed } from '../../deploy/operate/contract/app-results.ts';
 import { expandHome } from '../../files/index.ts';
 import { ctlStep, type Json } from '../../protocol/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';

@@ -1,6 +1,6 @@
 /** `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes nothing. */
 
-import { askRollout } from '../../deploy/rollouts/methods/wait/await-change.ts';
+import { askRollout } from '../../deploy/operate/wait/await-change.ts';
 import { isService, OperatorError } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { databaseFindings } from '../doctor/database-findings.ts';

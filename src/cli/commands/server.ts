@@ -1,6 +1,6 @@
 /** `ping`, `status`, `reload`, `audit`, `fingerprint`. */
 
-import { askRollout } from '../../deploy/rollouts/methods/wait/await-change.ts';
+import { askRollout } from '../../deploy/operate/wait/await-change.ts';
 import { auditLinesDefault, auditLinesMax, readNodeFingerprint } from '../../operator/index.ts';
 import { spanText, untoldProblems } from '../../text/index.ts';
 import type { CommandContext } from '../context.ts';

@@ -1,6 +1,6 @@
 /** The last lines of a failed deploy, rollback or trial: what failed where, the program's own error, and the next step. */
 
-import type { SharedFailure } from '../../deploy/rollouts/methods/results.ts';
+import type { SharedFailure } from '../../deploy/operate/contract/rollout-results.ts';
 import { OperatorError } from '../../operator/index.ts';
 import {
   errorExcerpt,

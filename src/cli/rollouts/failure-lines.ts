@@ -1,5 +1,5 @@
 /** The short form of a failure: what failed where, its cause, and the next step. */
-import type { SharedFailure } from '../../deploy/rollouts/methods/results.ts';
+import type { SharedFailure } from '../../deploy/operate/contract/rollout-results.ts';
 import { type Output, safeSentence } from '../output.ts';
 
 export function showFailure(output: Output, failure: SharedFailure, printed = ''): void {

@@ -7,6 +7,7 @@ import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
 import { connectedPeers, currentPayload, type GroveCommand, type Joined } from '../../operator/index.ts';
 import type { ServedNode } from '../../operator/served-node.ts';
+import type { ControlSources } from '../../problems/control-sources.ts';
 import {
   type Accepting,
   accepts,
@@ -17,7 +18,6 @@ import {
   type Refused,
 } from '../../protocol/index.ts';
 import type { Change, RequestActor } from '../../protocol/types.ts';
-import type { ControlSources } from './control-sources.ts';
 
 export function joinGrove(
   parts: ControlSources,

@@ -1,6 +1,7 @@
 /** Opens the node's one endpoint, and says what is missing from it. */
 import type { Problem } from '../../operator/index.ts';
 import type { NodeLog, Signer } from '../../ports/index.ts';
+import { ipv4Problems } from '../../problems/ipv4-problem.ts';
 import { parseAddress, problemOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../../store/index.ts';
 import {
@@ -13,7 +14,6 @@ import {
 import { DefaultListening } from '../default-listening.ts';
 import { readToken } from '../enrol-node.ts';
 import type { OpenParts } from '../open-parts.ts';
-import { ipv4Problems } from '../problems/ipv4-problem.ts';
 import { listenUnset } from '../settings-table.ts';
 import type { Disk } from './open-disk.ts';
 

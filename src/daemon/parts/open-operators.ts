@@ -1,11 +1,11 @@
 /** Serves operators and new machines on the endpoint: their keys, the methods, and the feeds of the page. */
 
 import { whenStoreFails } from '../../../actors/index.ts';
+import type { DeployNode } from '../../deploy/method.ts';
 import type {
   DefinitionsDirectory,
   DefinitionsOutcome,
-} from '../../deploy/apps/methods/definitions-directory.ts';
-import type { DeployNode } from '../../deploy/method.ts';
+} from '../../deploy/operate/local/definitions-directory.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import { ownHostname } from '../../files/index.ts';
 import type { FeedBroadcaster } from '../../inspector/index.ts';
@@ -19,6 +19,8 @@ import {
   serveOperators,
 } from '../../operator/index.ts';
 import type { NodeLog } from '../../ports/index.ts';
+import { leaderClockAhead } from '../../problems/leader-clock.ts';
+import { keysProblems } from '../../problems/operator-keys.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { debugState } from '../control/debug-state.ts';
 import { suspendOutdatedCopy } from '../copy-mark.ts';
@@ -26,8 +28,6 @@ import { methods } from '../methods/index.ts';
 import { offerFeeds } from '../node-inspector.ts';
 import { keepLocalKey } from '../node-keys.ts';
 import type { OpenParts } from '../open-parts.ts';
-import { leaderClockAhead } from '../problems/leader-clock.ts';
-import { keysProblems } from '../problems/operator-keys.ts';
 import { describeSettings } from '../settings-table.ts';
 import { systemClock, uptimeMs } from '../system-ports.ts';
 import type { Network } from './open-network.ts';

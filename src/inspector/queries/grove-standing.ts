@@ -1,8 +1,8 @@
 /** `/page/standing`: the verdict on the whole grove, in a size that does not grow with its members. */
 
 import type { DeployNode } from '../../deploy/method.ts';
-import type { MemberStatus, Rollout } from '../../deploy/rollouts/methods/results.ts';
-import { trialStatusOf } from '../../deploy/trials/methods/trial-view.ts';
+import type { MemberStatus, Rollout } from '../../deploy/operate/contract/rollout-results.ts';
+import { trialStatusOf } from '../../deploy/operate/fleet/trial-view.ts';
 import {
   type GroveStanding,
   type SharedTrouble,

@@ -1,6 +1,6 @@
 /** A member of the rollout as the page shows and counts it. */
 
-import type { MemberStatus } from '../../deploy/rollouts/methods/results.ts';
+import type { MemberStatus } from '../../deploy/operate/contract/rollout-results.ts';
 import type { CategoryCounts, MemberRow, StatusCategory } from '../contract.ts';
 
 export function categoryOf(member: MemberStatus): StatusCategory {

@@ -1,6 +1,6 @@
 /** The search for the version that changed a value of one member. */
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { effectReader } from '../../../src/deploy/rollouts/methods/version-effects.ts';
+import { effectReader } from '../../../src/deploy/operate/fleet/version-effects.ts';
 import { changedNames, payloadView } from '../../../src/protocol/index.ts';
 import { ctl } from '../../cli/ctl.ts';
 import { appOf, create } from '../../deploy/apps/actors/app-fixture.ts';

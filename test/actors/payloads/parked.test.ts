@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { leaderClockAhead } from '../../../src/daemon/problems/leader-clock.ts';
-import { findProblems } from '../../../src/daemon/problems/problems.ts';
 import type { GroveStore } from '../../../src/ports/index.ts';
+import { leaderClockAhead } from '../../../src/problems/leader-clock.ts';
+import { findProblems } from '../../../src/problems/problems.ts';
 import { StoreError } from '../../../src/store/index.ts';
 import { forged, HandMadePeer } from '../hand-made-peer.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';

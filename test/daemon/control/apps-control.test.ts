@@ -1,9 +1,9 @@
 /** Operator requests about apps, on a node with a simulated network and clock. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { findProblems } from '../../../src/daemon/problems/problems.ts';
-import { listApps, listMappings, showApp } from '../../../src/deploy/apps/methods/app-views.ts';
-import { askApp } from '../../../src/deploy/apps/methods/ask-app.ts';
 import type { DeployView } from '../../../src/deploy/method.ts';
+import { listApps, listMappings, showApp } from '../../../src/deploy/operate/local/app-views.ts';
+import { askApp } from '../../../src/deploy/operate/local/ask-app.ts';
+import { findProblems } from '../../../src/problems/problems.ts';
 import { operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { appOf, create, map, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 

@@ -1,7 +1,7 @@
 /** A leader that has just started reads few stored versions, and answers as if it had read all. */
 // g[verify store.scopes]
 import { expect, it, vi } from 'vitest';
-import { releasesOf } from '../../../src/deploy/releases/methods/releases.ts';
+import { releasesOf } from '../../../src/deploy/operate/fleet/releases.ts';
 import { places, ReleaseGrove } from './release-grove.ts';
 
 async function restart(sites: ReleaseGrove) {

@@ -1,9 +1,9 @@
 /** The leader's release log, in the situations that random histories lack or seldom reach. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { readFleet } from '../../../src/deploy/apps/methods/read-fleet.ts';
+import { readFleet } from '../../../src/deploy/operate/fleet/read-fleet.ts';
+import { releasesOf } from '../../../src/deploy/operate/fleet/releases.ts';
+import { progressOf } from '../../../src/deploy/operate/fleet/version-progress.ts';
 import { completeReleaseLog } from '../../../src/deploy/releases/actors/keep-release-log.ts';
-import { releasesOf } from '../../../src/deploy/releases/methods/releases.ts';
-import { progressOf } from '../../../src/deploy/rollouts/methods/version-progress.ts';
 import { operator } from '../../actors/test-grove.ts';
 import { places, ReleaseGrove } from './release-grove.ts';
 

@@ -16,7 +16,7 @@ import { expect, onTestFinished, vi } from 'vitest';
 import type { NodeOptions } from '../../../src/daemon/node.ts';
 import type { RecordedValue } from '../../../src/deploy/apps/ports/recorded-app.ts';
 import { appsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
-import { rolloutOf } from '../../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutOf } from '../../../src/deploy/operate/fleet/rollout.ts';
 import { writeRecoveryFile } from '../../../src/store/healing/recovery-file.ts';
 import { readRecoveryFile } from '../../../src/store/index.ts';
 import { temporaryDirectory } from '../../deploy/apps/fixture.ts';

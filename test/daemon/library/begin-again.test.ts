@@ -5,7 +5,7 @@ import Database from 'better-sqlite3';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../../src/daemon/index.ts';
 import { systemClock } from '../../../src/daemon/system-ports.ts';
-import { listApps } from '../../../src/deploy/apps/methods/app-views.ts';
+import { listApps } from '../../../src/deploy/operate/local/app-views.ts';
 import { RecoveryFileKeeper } from '../../../src/store/healing/recovery-file-keeper.ts';
 import { temporaryDirectory } from '../../cli/ctl.ts';
 import { codesOf, expectToFollow, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';

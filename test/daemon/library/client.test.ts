@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { dialOf } from '../../../src/cli/library/dial-target.ts';
 import { connect } from '../../../src/cli/library/index.ts';
 import { SharedLine } from '../../../src/cli/library/shared-line.ts';
-import { readTrial } from '../../../src/deploy/trials/methods/steps.ts';
+import { readTrial } from '../../../src/deploy/operate/changes/trial-steps.ts';
 import { codesOf, groveOf, type OperatedNode, payloadOf, restarted } from '../secret-nodes.ts';
 
 const motd = (value: string) => ['/grove/params/set', { name: 'motd', value }] as const;

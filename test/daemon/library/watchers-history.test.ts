@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, it } from 'vitest';
-import type { NodeRequest } from '../../../src/daemon/library/request.ts';
+import type { NodeRequest } from '../../../src/daemon/request.ts';
 import { SeededRandom } from '../../../src/simulation/world/seeded-random.ts';
 import { variations } from '../../long-run.ts';
 import { codesOf, expectToFollow, type OperatedNode, operatedNode, restarted } from '../secret-nodes.ts';

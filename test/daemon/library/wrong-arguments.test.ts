@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { type MethodName, startNode } from '../../../src/daemon/index.ts';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
-import { askApp } from '../../../src/deploy/apps/methods/ask-app.ts';
+import { askApp } from '../../../src/deploy/operate/local/ask-app.ts';
 import { temporaryDirectory } from '../../cli/ctl.ts';
 import { isLongRun } from '../../long-run.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode } from '../secret-nodes.ts';

@@ -1,7 +1,7 @@
 /** The advice on the secrets of removed members: where it comes from, and when it ends. */
 import { afterEach, expect, it } from 'vitest';
-import { exposedSecrets } from '../../../src/daemon/problems/exposed-secrets.ts';
 import type { GroveStore } from '../../../src/ports/index.ts';
+import { exposedSecrets } from '../../../src/problems/exposed-secrets.ts';
 import { payloadView } from '../../../src/protocol/index.ts';
 import { adviceOf, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { appOf, create, paramOf } from '../../deploy/apps/actors/app-fixture.ts';

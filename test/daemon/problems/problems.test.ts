@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type GroveNode, startNode } from '../../../src/daemon/node.ts';
-import { findProblems } from '../../../src/daemon/problems/problems.ts';
+import { findProblems } from '../../../src/problems/problems.ts';
 import { formatTimestamp, signPayload } from '../../../src/protocol/index.ts';
 import { loadIdentity } from '../../../src/transport/index.ts';
 import { problemsOf, TestGrove, type TestNode } from '../../actors/test-grove.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
 import { type Answer, createHelperClient } from '../../../src/deploy/helper/index.ts';
-import { rolloutOf } from '../../../src/deploy/rollouts/methods/rollout.ts';
+import { rolloutOf } from '../../../src/deploy/operate/fleet/rollout.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode } from '../../daemon/secret-nodes.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';

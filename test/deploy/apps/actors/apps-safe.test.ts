@@ -1,8 +1,8 @@
 /** Whole nodes whose apps are checked, put on probation, undone, paced and held. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { withSender } from '../../../../machines/index.ts';
-import { listApps, listMappings } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, spreadShareMs } from '../../../../src/deploy/apps/rules/index.ts';
+import { listApps, listMappings } from '../../../../src/deploy/operate/local/app-views.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';

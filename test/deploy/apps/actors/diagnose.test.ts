@@ -1,6 +1,6 @@
 /** A leader that asks a site for a diagnosis through a hub. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { diagnoseMember } from '../../../../src/deploy/apps/methods/diagnose.ts';
+import { diagnoseMember } from '../../../../src/deploy/operate/fleet/diagnose.ts';
 import {
   type DiagnosisMessage,
   openDiagnosis,

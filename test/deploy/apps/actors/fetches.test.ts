@@ -3,12 +3,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readFleet } from '../../../../src/deploy/apps/methods/read-fleet.ts';
 import { type AppDefinition, debianArchitecture } from '../../../../src/deploy/apps/rules/index.ts';
 import { markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import { nodeBytes } from '../../../../src/deploy/files/actors/block-room.ts';
+import { readFleet } from '../../../../src/deploy/operate/fleet/read-fleet.ts';
+import { stillFetching } from '../../../../src/deploy/operate/words/still-fetching.ts';
 import type { AppActions, DefinitionVerifier } from '../../../../src/deploy/ports.ts';
-import { stillFetching } from '../../../../src/deploy/rollouts/words/still-fetching.ts';
 import { pinOfSource, prospectOf } from '../../../../src/deploy/rules.ts';
 import { openDeployStore } from '../../../../src/deploy/store/index.ts';
 import { formatTimestamp } from '../../../../src/protocol/index.ts';

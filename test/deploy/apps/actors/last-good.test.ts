@@ -2,8 +2,8 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { actorOfApp } from '../../../../src/deploy/apps/machine/apps-machine.ts';
-import { showApp } from '../../../../src/deploy/apps/methods/app-views.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
+import { showApp } from '../../../../src/deploy/operate/local/app-views.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { StoreError } from '../../../../src/store/index.ts';
 import { problemsOf, TestGrove, type TestNode } from '../../../actors/test-grove.ts';

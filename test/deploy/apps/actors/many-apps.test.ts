@@ -1,8 +1,8 @@
 /** What the leader knows of a site with 30 apps of 20 params each, whose reports pass a hub. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { readMemberApps } from '../../../../src/deploy/apps/methods/read-fleet.ts';
-import { unfollowed } from '../../../../src/deploy/rollouts/methods/followers.ts';
-import { progressOf } from '../../../../src/deploy/rollouts/methods/version-progress.ts';
+import { unfollowed } from '../../../../src/deploy/operate/fleet/followers.ts';
+import { readMemberApps } from '../../../../src/deploy/operate/fleet/read-fleet.ts';
+import { progressOf } from '../../../../src/deploy/operate/fleet/version-progress.ts';
 import { sharedSettings } from '../../../../src/simulation/reference-fleet.ts';
 import { SimulatedSigners } from '../../../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, TestGrove, type TestNode, until } from '../../../actors/test-grove.ts';

@@ -1,6 +1,6 @@
 /** Whole nodes whose leader ends a hold. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { resumedMembers } from '../../../../src/deploy/rollouts/methods/asked-members.ts';
+import { resumedMembers } from '../../../../src/deploy/operate/fleet/asked-members.ts';
 import { rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 

@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type AppDefinition, spreadShareMs } from '../../../../src/deploy/apps/rules/index.ts';
-import { retriedMembers } from '../../../../src/deploy/rollouts/methods/asked-members.ts';
+import { retriedMembers } from '../../../../src/deploy/operate/fleet/asked-members.ts';
 import { payloadView, retriesMax, toJson, unknownParts } from '../../../../src/protocol/index.ts';
 import type { RetryScope } from '../../../../src/protocol/types.ts';
 import { rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';

@@ -1,8 +1,8 @@
 /** Situations in which a member must not be called up to date, and in which a wait must not succeed, on whole nodes. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
-import { withFollowers } from '../../../../src/deploy/rollouts/methods/followers.ts';
-import { rolloutCountsOf, statusesOf } from '../../../../src/deploy/rollouts/methods/rollout.ts';
+import { withFollowers } from '../../../../src/deploy/operate/fleet/followers.ts';
+import { rolloutCountsOf, statusesOf } from '../../../../src/deploy/operate/fleet/rollout.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, create, map, paramOf } from './app-fixture.ts';
 

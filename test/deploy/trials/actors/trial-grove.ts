@@ -8,8 +8,8 @@ import {
   type ResultOf,
 } from '../../../../src/daemon/methods/index.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
-import type { TrialStatus } from '../../../../src/deploy/trials/methods/results.ts';
-import { trialStatusOf } from '../../../../src/deploy/trials/methods/trial-view.ts';
+import type { TrialStatus } from '../../../../src/deploy/operate/contract/trial-results.ts';
+import { trialStatusOf } from '../../../../src/deploy/operate/fleet/trial-view.ts';
 import type { Method, MethodCall } from '../../../../src/operator/method.ts';
 import type { Refusal, Result, SettingsEdit, TrialChange } from '../../../../src/protocol/types.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';

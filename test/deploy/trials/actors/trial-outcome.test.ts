@@ -1,8 +1,8 @@
 /** A good change is promoted, and a bad one is aborted: what the apps of whole nodes run meanwhile. */
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
-import { readTrial } from '../../../../src/deploy/trials/methods/steps.ts';
-import { trialStatusOf } from '../../../../src/deploy/trials/methods/trial-view.ts';
+import { readTrial } from '../../../../src/deploy/operate/changes/trial-steps.ts';
+import { trialStatusOf } from '../../../../src/deploy/operate/fleet/trial-view.ts';
 import { StoreError } from '../../../../src/store/index.ts';
 import { rollout, type TestNode, until } from '../../../actors/test-grove.ts';
 import { create, paramOf } from '../../apps/actors/app-fixture.ts';

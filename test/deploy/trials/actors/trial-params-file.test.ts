@@ -1,6 +1,6 @@
 /** A params file that is applied during a trial, or after a failed one. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { trialStatusOf } from '../../../../src/deploy/trials/methods/trial-view.ts';
+import { trialStatusOf } from '../../../../src/deploy/operate/fleet/trial-view.ts';
 import { until } from '../../../actors/test-grove.ts';
 import { createPureSigner } from '../../../support/pure-signer.ts';
 import { paramOf } from '../../apps/actors/app-fixture.ts';

@@ -1,0 +1,34 @@
+/** The answers about the history and the ways back. */
+import type { AskedBy, HistoryEntry, ValueSource } from '../../../operator/index.ts';
+import type { HistoryChange } from '../../../protocol/types.ts';
+import type { JudgedRelease, Release } from './fleet-results.ts';
+import type { Answered, Published } from './publish-results.ts';
+
+export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
+  readonly changes: readonly ListedChange[];
+  /** What else the answers with this number have said, for a wait. Only if the request asks for this one version, and the node knows them all. */
+  readonly answered?: Answered;
+}
+
+export type ListedChange = HistoryChange & {
+  readonly old_release?: JudgedRelease;
+  readonly new_release?: JudgedRelease;
+  /** In a rollback: the carried files that change, as lines for a person. */
+  readonly file_lines?: readonly string[];
+};
+
+export interface RolledBack extends Published {
+  readonly changes: readonly ListedChange[];
+  readonly release: Release;
+  /** The release that was in force at the place. */
+  readonly replaced?: Release;
+  readonly place: ValueSource;
+  /** The releases that the place had after `release`, newest first. `text` names the release and the reason. */
+  readonly passed_over?: readonly {
+    readonly release: Release;
+    readonly reason: 'failed' | 'never-ran' | 'unpromoted' | 'taken-back';
+    readonly text: string;
+  }[];
+  /** The leader does not know whether `release` worked at the place. A finding says so. */
+  readonly unproven?: true;
+}

@@ -1,0 +1,35 @@
+/** The values that a request is about. One that publishes nothing is judged by them, so that repeating a failed request does not succeed. */
+import { paramOfApp } from '../../../protocol/index.ts';
+import type { AskedValue, Published } from '../contract/publish-results.ts';
+import type { RolledBack } from '../contract/release-results.ts';
+
+type GivenValue = { readonly name: string; readonly on?: string | undefined };
+
+/** Undefined for a method that names no values. */
+export function askedValues(
+  method: string,
+  params: object,
+  answer: object,
+): readonly AskedValue[] | undefined {
+  const { name = '', on, app = '' } = params as Partial<GivenValue & { app: string }>;
+  const { place } = answer as Partial<RolledBack>;
+  if (method === '/grove/params/set') return [askedValue({ name, on })];
+  if (method === '/grove/rollback')
+    return [askedValue({ name: paramOfApp(app), on: place?.member?.fingerprint ?? place?.group })];
+  return method === '/grove/params/apply' ? appliedValues(params, answer) : undefined;
+}
+
+/** The values that a file sets or unsets, without those that the leader has left out. */
+export function appliedValues(
+  { set, unset }: { readonly set?: readonly GivenValue[]; readonly unset?: readonly (string | GivenValue)[] },
+  { left_out = [] }: Pick<Published, 'left_out'>,
+): readonly AskedValue[] {
+  return [...(set ?? []), ...(unset ?? [])]
+    .map((one) => askedValue(typeof one === 'string' ? { name: one } : one))
+    .filter(({ name, on }) => !left_out.some((one) => one.name === name && one.group === on));
+}
+
+/** Drops the value's text, which may be a secret. */
+function askedValue({ name, on }: GivenValue): AskedValue {
+  return on === undefined ? { name } : { name, on };
+}

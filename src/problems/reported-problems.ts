@@ -1,0 +1,103 @@
+/** What the reports of members show beside their state: problems of their machines, secrets that a program lacks, copied keys and full hubs. */
+
+import { currentPayload, knownReports, type Problem } from '../operator/index.ts';
+import {
+  conflictsOf,
+  detailsOf,
+  isListed,
+  listsName,
+  type Machine,
+  narrowedTo,
+  problemOf,
+  problemsOfMembers,
+  readableValues,
+  secretNames,
+  shortFingerprint,
+  someOf,
+} from '../protocol/index.ts';
+import type { ControlSources } from './control-sources.ts';
+
+/** Of each sort; more say no more. */
+const problemsMax = 10;
+
+type LabelOf = (fingerprint: string) => string;
+
+/** `missing`: the problems about params that apps follow in vain. */
+export function reportedProblems(parts: ControlSources, missing: readonly Problem[]): readonly Problem[] {
+  const labels = new Map(currentPayload(parts)?.members.map(({ fp, label }) => [fp, label]));
+  const labelOf = (fingerprint: string) => labels.get(fingerprint) ?? shortFingerprint(fingerprint);
+  const few = (...sorts: (readonly Problem[])[]) => sorts.flatMap((some) => some.slice(0, problemsMax));
+  return [
+    ...few(silentHelpers(parts, labelOf), ofDaemonActors(parts, labelOf)),
+    ...missing,
+    ...few(secretsForOthers(parts, labelOf), identityConflicts(parts, labelOf), fullHubs(parts, labelOf)),
+  ];
+}
+
+/** One problem for each secret that this node's program watches in vain. The leader has one for the other members too. */
+function secretsForOthers(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+  const { system, ownFingerprint } = parts;
+  const payload = currentPayload(parts);
+  if (payload === null) return [];
+  const reports = system.membership?.role === 'leader' ? [...knownReports(parts).known] : [];
+  const watchers = reports.flatMap(([fp, { report }]) => {
+    const { watches } = detailsOf(report);
+    return fp !== ownFingerprint && typeof watches === 'string' ? [{ fp, watches }] : [];
+  });
+  if (watchers.length === 0 && system.reporter.watched.begunCount === 0) return [];
+  return [...secretNames(payload)].flatMap((name) => {
+    const watching = watchers.filter(({ watches }) => listsName(watches, name));
+    const isOwn =
+      system.reporter.watched.has(name) && isListed(system.membership?.members ?? [], ownFingerprint);
+    if (watching.length === 0 && !isOwn) return [];
+    const narrowed = narrowedTo(payload, new Set([name]));
+    const lacks = (fp: string) => !readableValues(narrowed(fp), fp).has(name);
+    const labels = watching.filter(({ fp }) => lacks(fp)).map(({ fp }) => labelOf(fp));
+    return [
+      ...(isOwn && lacks(ownFingerprint) ? [problemOf('secret-for-others', name, null)] : []),
+      ...(labels.length > 0 ? [problemOf('secret-for-others', name, someOf(labels))] : []),
+    ];
+  });
+}
+
+function silentHelpers(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+  const labels = othersReporting(parts, 'helper-silent').map(labelOf);
+  return labels.length === 0 ? [] : [problemOf('helper-silent', someOf(labels))];
+}
+
+function ofDaemonActors(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+  return problemsOfMembers((code) => {
+    const labels = othersReporting(parts, code).map(labelOf);
+    return labels.length === 0 ? null : someOf(labels);
+  });
+}
+
+/** On the leader: the fingerprints of the other members that report this problem. */
+function othersReporting(parts: ControlSources, code: Problem['code']): readonly string[] {
+  const reports = parts.system.membership?.role === 'leader' ? [...knownReports(parts).known] : [];
+  return reports.flatMap(([fingerprint, { report }]) =>
+    fingerprint !== parts.ownFingerprint && report.problems.includes(code) ? [fingerprint] : [],
+  );
+}
+
+// g[impl dial.hub-full]
+function fullHubs(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+  const { system } = parts;
+  const others = othersReporting(parts, 'hub-full').map(labelOf);
+  return [...(system.reporter.isFull ? ['this node'] : []), ...others].map((hub) =>
+    problemOf('hub-full', hub),
+  );
+}
+
+// g[impl report.conflicts]
+function identityConflicts(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+  const { system, clock, ownFingerprint } = parts;
+  const conflicts = conflictsOf(knownReports(parts).known, system.reporter.conflicts(), clock.monotonicMs());
+  return [...conflicts].map((fingerprint) => {
+    const label = labelOf(fingerprint);
+    const whose =
+      fingerprint === ownFingerprint ? `this node (${label})` : `${label} (${shortFingerprint(fingerprint)})`;
+    const copy: Machine = { on: 'member', fingerprint };
+    return { ...problemOf('identity-conflict', whose, copy), fingerprints: [fingerprint] };
+  });
+}
