@@ -15,6 +15,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** Not needed to run a node or a command. */
 const leftOut = /^src\/(demo|simulation|inspector\/(web|charts))\//;
 const copied = /^(migrations\/.*|package.json|packaging\/(debian\/|seedling).*)$/;
+/** The package's own entry of the command line loads bundles, which the archive lacks. */
+const ctlEntry = "#!/usr/bin/env node\nimport { main } from './main.ts';\nawait main();";
 
 const place = mkdtempSync(join(tmpdir(), 'grove-released-'));
 try {
@@ -31,6 +33,7 @@ try {
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, isSource ? plain(text) : text);
   }
+  writeFileSync(join(packed, 'dist/src/cli/seedling-ctl.js'), plain(ctlEntry));
   const file = join(root, 'test/released', `seedlingd-${released}.tar.gz`);
   // Options that make the archive of a commit reproducible.
   const same = ['--sort=name', '--mtime=2000-01-01', '--owner=0', '--group=0', '--numeric-owner'];

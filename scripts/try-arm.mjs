@@ -68,7 +68,7 @@ async function onArm(...argv) {
 
 async function tryCommandLine() {
   const argvs = [['--version'], ['--help'], ['machines']];
-  const [version] = await Promise.all(argvs.map((argv) => onArm('cli/seedling-ctl.js', ...argv)));
+  const [version] = await Promise.all(argvs.map((argv) => onArm('cli/seedling-ctl.cjs', ...argv)));
   console.log(`seedling-ctl ${version} answers on Arm`);
 }
 
@@ -129,7 +129,7 @@ function start(name, command) {
  * @param {readonly string[]} argv
  */
 async function ask({ dataDir }, ...argv) {
-  const ctl = join(root, 'dist/src/cli/seedling-ctl.js');
+  const ctl = join(root, 'dist/src/cli/seedling-ctl.cjs');
   const all = [ctl, '--data-dir', dataDir, '--json', ...argv];
   const endMs = performance.now() + deadlineMs;
   for (;;) {

@@ -155,7 +155,7 @@ function start(name, ...argv) {
  * @param {readonly string[]} argv
  */
 async function ask({ dataDir }, ...argv) {
-  const ctl = join(programs, 'cli/seedling-ctl.js');
+  const ctl = join(programs, 'cli/seedling-ctl.cjs');
   const endMs = performance.now() + timeoutSeconds * 1_000;
   for (;;) {
     try {

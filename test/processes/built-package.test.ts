@@ -18,13 +18,8 @@ async function run(program: string, ...argv: string[]): Promise<string> {
 
 it('dist/ has no module that the entries of the package do not load', async () => {
   const { bin, exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  // Units, installed links and other programs start these by their paths.
-  const byPath = [
-    'helper/seedling-helper',
-    'cli/seedling-ctl',
-    'cli/write-caches',
-    'simulation/program/worker',
-  ];
+  // Units and other programs start these by their paths.
+  const byPath = ['helper/seedling-helper', 'cli/write-caches', 'simulation/program/worker'];
   const { metafile } = await build({
     entryPoints: [
       ...Object.values<string>(bin),

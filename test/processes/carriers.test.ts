@@ -49,7 +49,7 @@ describe('a grove of nodes with different carriers', () => {
 
     // Its own command line reaches both, and needs no endpoint for what is no request.
     const ctl = (...argv: string[]) =>
-      execute(process.execPath, [join(installed, 'cli/seedling-ctl.js'), ...argv]);
+      execute(process.execPath, [join(installed, 'cli/seedling-ctl.cjs'), ...argv]);
     for (const argv of [['--help'], ['--version'], ['machines']]) await ctl(...argv);
     for (const { dataDir } of [full, bare]) await ctl('--data-dir', dataDir, 'ping');
   });

@@ -24,17 +24,17 @@ it('the programs name the cure for a missing or unfit binary of SQLite, and leav
     });
   mkdirSync(`${sqlite}/deps`);
   const failureOf = (program: string, ...words: string[]) => {
-    const argv = [`${programs}/${program}.js`, '--data-dir', node.dataDir, ...words];
+    const argv = [`${programs}/${program}`, '--data-dir', node.dataDir, ...words];
     const { status, stderr } = spawnSync(process.execPath, argv, { encoding: 'utf8', timeout: deadlineMs });
     expect(status, stderr).toBeGreaterThan(0);
     return stderr;
   };
-  const start = () => failureOf('daemon/seedlingd', '--listen', '127.0.0.1:0');
+  const start = () => failureOf('daemon/seedlingd.js', '--listen', '127.0.0.1:0');
   const cure = `\`cd '${sqlite}' && npm run build-release\``;
 
   expect(start()).toContain(`is missing: build it with ${cure}`);
   for (const words of [['doctor'], ['backup', `${backup}-2`], ['restore', backup, '--replace']])
-    expect(failureOf('cli/seedling-ctl', ...words)).toContain(cure);
+    expect(failureOf('cli/seedling-ctl.cjs', ...words)).toContain(cure);
 
   mkdirSync(`${sqlite}/build/Release`, { recursive: true });
   writeFileSync(`${sqlite}/build/Release/better_sqlite3.node`, 'for another system');

@@ -24,7 +24,7 @@ it('the job publishes without a signing key, and refuses a template that is not 
   cpSync(join(root, 'docs/example-repository'), cwd, { recursive: true });
   mkdirSync(keys);
   for (const name of ['grove-apps', 'grove-safe']) makeSigningKey(keys, name);
-  const program = `#!/bin/sh\nexec "${process.execPath}" "${root}/dist/src/cli/seedling-ctl.js" "$@"\n`;
+  const program = `#!/bin/sh\nexec "${process.execPath}" "${root}/dist/src/cli/seedling-ctl.cjs" "$@"\n`;
   writeFileSync(place.directory('seedling-ctl'), program, { mode: 0o755 });
   const env = {
     PATH: `${place.path}:${process.env.PATH}`,
