@@ -3,6 +3,8 @@
  * `settings.withApps` each member has an app that follows the document, and holds the document when that app has it. With
  * `settings.asPrograms` the node is that of an ordinary program, which calls `node.request` and `node.watch`.
  */
+import { execFileSync } from 'node:child_process';
+import { setFlagsFromString } from 'node:v8';
 import { fileOf } from '../../lib/builds.mjs';
 import { nowNs } from '../../lib/time.mjs';
 import { createBulk, createDocument, markerOf } from '../node-under-test.mjs';
@@ -15,17 +17,24 @@ const bulkParamBytesMax = 50_000;
 let loaded;
 
 async function load(build, { asPrograms }) {
-  const daemon = (path) => import(fileOf(build, `src/daemon/${path}.js`));
-  if (asPrograms) return daemon('index');
+  const daemon = fileOf(build, 'src/daemon/index.js');
+  if (asPrograms) return import(daemon);
   (await import(fileOf(build, 'src/heap/index.js'))).keepHeapSmall();
   // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
-  const node = await daemon('index');
-  return { ...node, ...(await daemon('program/first-runs')) };
+  return { ...(await import(daemon)), firstRunFlags: readFirstRunFlags(build) };
+}
+
+/** The flags that the daemon sets once it has started. Only a `.ts` file exports them, so another process reads it. */
+function readFirstRunFlags(build) {
+  const url = fileOf(build, 'src/daemon/program/first-runs.js');
+  const script = `const { firstRunFlag, optimiserFlag } = await import(process.argv[1]);
+    console.log(JSON.stringify([firstRunFlag, optimiserFlag]));`;
+  return JSON.parse(execFileSync(process.execPath, ['--input-type=module', '--eval', script, url.href]));
 }
 
 export async function createNode({ system, index, directory, settings }) {
   loaded ??= load(system, settings);
-  const { startNode, compileAtFirstRun } = await loaded;
+  const { startNode, firstRunFlags } = await loaded;
   const arrival = settings.withApps ? 'ParamSet' : 'grove.payload-applied';
   let handler = () => {};
   let dropped = () => {};
@@ -58,7 +67,7 @@ export async function createNode({ system, index, directory, settings }) {
         if (index > 0) node.watch(param, (value) => value !== undefined && handler(markerOf(value), nowNs()));
         return info;
       }
-      compileAtFirstRun();
+      for (const flag of firstRunFlags) setFlagsFromString(flag);
       events = node.control.subscribe(null, (delivery) => {
         const atNs = nowNs();
         const event = delivery.kind === 'event' ? delivery.event : {};
