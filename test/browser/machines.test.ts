@@ -111,7 +111,8 @@ describe('the machines view', () => {
   }) => {
     const [leader, first] = await growGrove(place, ['office', 'clinic-1']);
     await first.stop();
-    const member = await place.start('clinic-1', { listen: [first.listening[0]] });
+    // On a new port, so that the leader's dial makes no second link.
+    const member = await place.start('clinic-1');
     await allLinked(leader, member);
     const page = await browser.open(leader, {
       view: `machines/chart?actor=peer.${member.fingerprint.slice(0, 8)}`,

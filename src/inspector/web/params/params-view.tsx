@@ -145,6 +145,11 @@ function ValuesOf({ on }: { readonly on: string }) {
   const [isUsed, use] = useState(false);
   const [text, setText] = useState(on);
   useEffect(() => setText(on), [on]);
+  // A pasted name may come before the names have loaded.
+  const isComplete = isUsed && (text === '' || levelsFound(text)?.length === 1);
+  useEffect(() => {
+    if (isComplete) setOptions({ on: text || null });
+  }, [isComplete, text]);
   const groups = isUsed ? (groupsQuery.value.value ?? []).map(({ name }) => name) : [];
   const labels = isUsed ? (membersQuery.value.value ?? []).map(({ label }) => label) : [];
   return (
@@ -156,10 +161,7 @@ function ValuesOf({ on }: { readonly on: string }) {
         list={id}
         value={text}
         onFocus={() => use(true)}
-        onInput={({ currentTarget: { value } }) => {
-          setText(value);
-          if (value === '' || levelsFound(value)?.length === 1) setOptions({ on: value || null });
-        }}
+        onInput={({ currentTarget: { value } }) => setText(value)}
         onChange={({ currentTarget: { value } }) => setOptions({ on: value.trim() || null })}
       />
       <datalist id={id}>
