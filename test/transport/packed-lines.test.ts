@@ -45,8 +45,8 @@ function read(stream: Uint8Array, lengths: readonly number[] = [stream.length]) 
 }
 
 // t[verify link.packed]
-it('plain and packed lines are read back, however the network splits them', () => {
-  fc.assert(
+it('plain and packed lines are read back, however the network splits them', async () => {
+  await fc.assert(
     fc.property(lines, chunkLengths, (sent, lengths) => {
       expect(read(streamOf(sent), lengths)).toEqual({
         lines: sent.map(String),
@@ -86,12 +86,12 @@ it('a long line of run costs about the bytes that its base64 holds', () => {
 });
 
 // t[verify link.packed-bounds]
-it('a damaged stream gives the same bounded result, however the network splits it', () => {
+it('a damaged stream gives the same bounded result, however the network splits it', async () => {
   const edits = fc.array(fc.tuple(fc.nat(), fc.nat(2), fc.uint8Array({ maxLength: 3 })), {
     minLength: 1,
     maxLength: 4,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(lines, edits, chunkLengths, (sent, changes, lengths) => {
       const stream = changes.reduce((bytes, [place, removed, added]) => {
         const at = place % bytes.length;
@@ -106,9 +106,9 @@ it('a damaged stream gives the same bounded result, however the network splits i
 });
 
 // t[verify link.packed-bounds]
-it('a line is refused if it is longer than its body, its type or any packed line allows', () => {
+it('a line is refused if it is longer than its body, its type or any packed line allows', async () => {
   const type = fc.constantFrom('hello', 'run', 'version');
-  fc.assert(
+  await fc.assert(
     fc.property(type, fc.nat(200_000), fc.nat(15_000), (name, length, paddingBytes) => {
       const line = lineOf(name, 'a'.repeat(length));
       const body = Buffer.concat([deflateRawSync(`${line}\n`), new Uint8Array(paddingBytes)]);
