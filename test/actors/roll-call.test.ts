@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { payloadView, secretsOf } from '../../src/protocol/index.ts';
+import { groveKeyOf, payloadView, secretsOf } from '../../src/protocol/index.ts';
 import { revive } from '../support/revive.ts';
 import { signerOf, TestGrove, type TestNode } from './test-grove.ts';
 
@@ -24,6 +24,13 @@ function setSecret(node: TestNode, secretValue: string, readers: readonly TestNo
 function opened(reader: TestNode, holder = reader): readonly (string | null)[] {
   const payload = payloadView(holder.store.membership()?.signed.payload ?? {});
   return secretsOf(payload).map((secret) => reader.system.openSecret(payload, secret));
+}
+
+/** Publishes a plain value after a preview, whose draft the leader may use again. */
+async function publishPreviewed(leader: TestNode): Promise<void> {
+  const change = { kind: 'settings', set: [{ name: 'motd', kind: 'text', value: 'hi' }] } as const;
+  expect(leader.system.preview(change, [])).toMatchObject({ ok: true });
+  expect(await leader.change(change, { force: true })).toMatchObject({ ok: true });
 }
 
 /** A leader, its standby and two members. `start` starts a stopped node again. */
@@ -75,9 +82,30 @@ it('a member whose removal the new leader missed gets no secret at any moment, a
   await leader.change({ kind: 'revoke', fp: spare.fp });
   expect(await leader.change({ kind: 'share-keys' })).toMatchObject({ value: { unchanged: true } });
   expect(opened(back, leader)).toEqual([null]);
+  await publishPreviewed(leader);
+  expect(opened(back, leader)).toEqual([null]);
   await leader.change({ kind: 'revoke', fp: back.fingerprint });
   grove.advance(10_000);
   expect((await setSecret(leader, 'second', null)).ok).toBe(true);
+});
+
+it('a previewed change renews a grove key that a member of a lost version may have', async () => {
+  const { old, standby, third: holder, fourth, start } = await formed();
+  await setSecret(old, 'first', null);
+  grove.advance(5_000);
+  for (const node of [standby, fourth]) await node.stop();
+  await old.change({ kind: 'invite', member: { fp: signerOf(9).fingerprint, label: 'lost' } });
+  grove.advance(1_000);
+  for (const node of [old, holder]) await node.stop();
+  const leader = start(standby);
+  await leader.change({ kind: 'take-over' }, { force: true });
+  start(holder);
+  grove.advance(60_000);
+  const keys = () => groveKeyOf(payloadView(leader.store.membership()?.signed.payload ?? {}))?.keys;
+  const before = keys();
+  await publishPreviewed(leader);
+  expect(keys()).toBeDefined();
+  expect(keys()).not.toEqual(before);
 });
 
 // g[verify secret.for]

@@ -1,9 +1,10 @@
 /** How payloads spread among whole nodes, some of them played by the test; everything real but network and clock. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { DeployStore } from '../../../src/deploy/ports.ts';
+import { diffCanonical, digestPayload, encodePatchLine } from '../../../src/protocol/index.ts';
 import { StoreError } from '../../../src/store/store-error.ts';
 import { forged, HandMadePeer } from '../hand-made-peer.ts';
-import { lookAtCommits, rollout, TestGrove, type TestNode } from '../test-grove.ts';
+import { lookAtCommits, rollout, signerOf, TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;
 beforeEach(() => {
@@ -216,6 +217,33 @@ describe('a payload', () => {
     grove.advance(10_000);
     expect([heard(peer), peer.end]).toEqual([['abort {"other":"created_in_future"}'], null]);
     expect(member.seq).toBe(3);
+  });
+
+  // g[verify message.patch]
+  it.each([
+    ['is taken with the leader’s signature', 'leader', true],
+    ['is neither taken nor passed on with its sender’s signature', 'sender', false],
+    ['is neither taken nor passed on with the signature of its base', 'base', false],
+  ] as const)('that comes as a patch %s', async (_title, signedBy, isTaken) => {
+    const { nodes, played } = await groveWith(2, 3, 4);
+    const [sender, listener] = played as [HandMadePeer, HandMadePeer];
+    const member = nodes[1] as TestNode;
+    for (const peer of played) {
+      peer.dial(member);
+      peer.hello(member);
+    }
+    heard(listener);
+    const change = { seq: member.seq + 1, params: [{ name: 'greeting', kind: 'text', value: 'forged' }] };
+    const base = forged(member, {});
+    const next = forged(member, change);
+    const { signature } = { leader: next, sender: forged(member, change, signerOf(3)), base }[signedBy]
+      .message;
+    const canonicalOf = ({ message }: typeof base) => digestPayload(message.payload).canonical;
+    const line = encodePatchLine(base.hash, diffCanonical(canonicalOf(base), canonicalOf(next)), signature);
+    sender.say(JSON.parse(Buffer.from(line).toString()));
+    grove.advance(1_000);
+    expect(member.hash).toBe(isTaken ? next.hash : base.hash);
+    expect(heard(listener)).toEqual(isTaken ? [`version ${change.seq}`] : []);
   });
 });
 

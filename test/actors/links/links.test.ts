@@ -1,7 +1,8 @@
 /** How links between whole nodes open and close. Only the network and the clock are simulated. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { runTurns, signRun } from '../../../src/protocol/index.ts';
 import { HandMadePeer } from '../hand-made-peer.ts';
-import { problemsOf, TestGrove, type TestNode } from '../test-grove.ts';
+import { problemsOf, signerOf, TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;
 beforeEach(() => {
@@ -27,6 +28,24 @@ describe('a node that stops', () => {
     peer.dial(leader);
     expect(peer.end).toEqual(['peer', 7, 'this node stops']);
   });
+});
+
+// g[verify run.carried] g[verify message.run]
+it('a member answers a turn of run only if the leader has signed it, and not the hub', async () => {
+  const [leader, hub, site] = (await grove.formed(3)) as [TestNode, TestNode, TestNode];
+  const route = [leader, hub, site].map(({ fingerprint }) => fingerprint);
+  await hub.stop();
+  grove.advance(1_000);
+  const peer = new HandMadePeer(grove, hub.number);
+  peer.dial(site);
+  peer.hello(site);
+  const [ofLeader] = [leader, hub].map(({ number }) => {
+    const id = crypto.randomUUID();
+    peer.say(signRun({ id, turn: runTurns.route, route }, 'ask', '', signerOf(number)));
+    return id;
+  });
+  grove.advance(1_000);
+  expect(peer.received.filter(({ type }) => type === 'run').map(({ id }) => id)).toEqual([ofLeader]);
 });
 
 describe('a node whose network changes', () => {

@@ -2,12 +2,16 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as z from 'zod';
 import { dialOf } from '../../../src/cli/library/dial-target.ts';
 import { connect } from '../../../src/cli/library/index.ts';
 import { SharedLine } from '../../../src/cli/library/shared-line.ts';
+import { methods } from '../../../src/daemon/methods/index.ts';
 import { readTrial } from '../../../src/deploy/operate/changes/trial-steps.ts';
+import { operatorAlpn } from '../../../src/operator/alpn.ts';
+import { closeCodes } from '../../../src/protocol/index.ts';
+import { CarriedConnection } from '../../../src/transport/connection.ts';
 import { codesOf, groveOf, type OperatedNode, payloadOf, restarted } from '../secret-nodes.ts';
 
 const motd = (value: string) => ['/grove/params/set', { name: 'motd', value }] as const;
@@ -16,6 +20,15 @@ async function clientOf(target: Parameters<typeof connect>[0]) {
   const client = await connect(target);
   onTestFinished(client.close);
   return client;
+}
+
+/** A target that lists these nodes, each of which has authorised its key. */
+async function hostsOf(nodes: readonly OperatedNode[]) {
+  const key = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
+  const hosts = nodes.map(({ listening, fingerprint }) => ({ host: listening[0] ?? '', fingerprint }));
+  const { fingerprint } = await connect({ hosts, key }).catch((error) => error);
+  for (const node of nodes) await node.request('/keys/authorise', { fingerprint, label: 'job' });
+  return { hosts, key };
 }
 
 it('sends nothing to a stopped leader, and misses no event of its restart', async () => {
@@ -59,15 +72,12 @@ it("takes a key's content, names the command that authorises it, and the leader 
 });
 
 it('passes over a host that is off and follows a hand-over, but asks only the first host about one node', async () => {
-  const nodes = await groveOf('shop', 'depot');
-  const [leader, shop, depot] = nodes as [OperatedNode, OperatedNode, OperatedNode];
-  const key = generateKeyPairSync('ed25519').privateKey.export({ format: 'pem', type: 'pkcs8' });
-  const hosts = [depot, shop, leader].map(({ listening, fingerprint }) => ({
-    host: listening[0] ?? '',
-    fingerprint,
-  }));
-  const { fingerprint } = await connect({ hosts, key }).catch((error) => error);
-  for (const node of nodes) await node.request('/keys/authorise', { fingerprint, label: 'job' });
+  const [leader, shop, depot] = (await groveOf('shop', 'depot')) as [
+    OperatedNode,
+    OperatedNode,
+    OperatedNode,
+  ];
+  const { hosts, key } = await hostsOf([depot, shop, leader]);
   await leader.request('/grove/token/create', { uses: 1 });
   const client = await clientOf({ hosts, key });
   expect(await client.request('/grove/token/list')).toMatchObject({ value: { length: 1 } });
@@ -85,6 +95,14 @@ it('passes over a host that is off and follows a hand-over, but asks only the fi
   const later = await clientOf({ hosts, key });
   expect(await later.request(...motd('again'))).toMatchObject({ value: { seq: expect.any(Number) } });
   expect(await later.request('/apps/list')).toMatchObject({ reason: { code: 'unreachable' } });
+});
+
+it('lets the first host leave its grove, and not the leader', async () => {
+  const [leader, shop] = (await groveOf('shop')) as [OperatedNode, OperatedNode];
+  const client = await clientOf(await hostsOf([shop, leader]));
+  const answer = await client.request('/grove/leave');
+  expect(answer.ok || answer.reason).toBe(true);
+  expect([shop.system.membership, leader.system.membership?.role]).toEqual([null, 'leader']);
 });
 
 it('lets a burst wait its turn, and says of a cancelled request whether it was sent', async () => {
@@ -123,6 +141,36 @@ it('sends nothing into a connection that may have died while the program was blo
   onTestFinished(() => void vi.useRealTimers());
   expect(await afterBlock).toMatchObject({ ok: true });
   expect(dial).toHaveBeenCalledTimes(2);
+});
+
+// i[verify client.lost]
+describe.each(['dataDir', 'hosts'])('a client with `%s`', (kind) => {
+  it('never sends a request twice, although the node that failed to answer is still there', async () => {
+    const [leader, shop] = (await groveOf('shop')) as [OperatedNode, OperatedNode];
+    const target = kind === 'hosts' ? await hostsOf([shop, leader]) : { dataDir: leader.dataDir };
+    using opened = vi.spyOn(CarriedConnection.prototype, 'onStream');
+    using arrivals = vi.spyOn(methods['/grove/params/set'], 'run');
+    const client = await clientOf(target);
+    const hangUp = () => {
+      for (const connection of opened.mock.contexts as CarriedConnection[])
+        if (connection.alpn === operatorAlpn && connection.direction === 'inbound')
+          connection.close(closeCodes.ok, 'the line broke');
+      return new Promise(() => {});
+    };
+    // The node cannot write a bigint, and resets only that stream.
+    const resetStream = () => ({ ok: true, value: 1n });
+    const garble = () => ({ ok: false, reason: { code: 'no_such_code', message: '' } });
+    for (const [fail, code] of [
+      [hangUp, 'lost'],
+      [resetStream, 'lost'],
+      [garble, 'bad_answer'],
+    ] as const) {
+      arrivals.mockClear().mockImplementationOnce(fail as never);
+      expect(await client.request(...motd('unanswered'))).toMatchObject({ reason: { code } });
+      expect(await client.request(...motd(fail.name))).toMatchObject({ ok: true });
+      expect(arrivals.mock.calls.map(([, { value }]) => value)).toEqual(['unanswered', fail.name]);
+    }
+  });
 });
 
 it('frees the connection of each event stream that ends while it waits for an event', async () => {

@@ -1,10 +1,11 @@
 /** A root helper that does not answer, behind a socket that stays open as systemd's does. */
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
 import { type Answer, createHelperClient } from '../../../src/deploy/helper/index.ts';
 import { rolloutOf } from '../../../src/deploy/operate/fleet/rollout.ts';
+import { runTurns } from '../../../src/protocol/index.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode } from '../../daemon/secret-nodes.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
@@ -118,4 +119,14 @@ it('a helper that answers pings and ends at each call is silent until a call suc
   front.instead = null;
   await expect.poll(client.installed).toHaveProperty('apps');
   expect(client.state?.()).toBe('answering');
+});
+
+it('a run is refused without any wait when no helper listens', async () => {
+  const { client } = clientOf({ path: join(temporaryDirectory(), 'none.sock') });
+  const turn = { id: crypto.randomUUID(), turn: runTurns.challenge, body: '', member: 'ab'.repeat(32) };
+  const answered = vi.fn();
+  client.passRun(turn, answered);
+  await expect
+    .poll(() => answered.mock.calls)
+    .toEqual([[{ ok: false, reason: expect.stringContaining('root helper does not work') }]]);
 });

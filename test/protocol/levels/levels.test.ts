@@ -281,6 +281,19 @@ describe('a secret of a group', () => {
     expect(grove.valueOf('key', member)).toBe('hunter2');
   });
 
+  // g[verify levels.secret-readers]
+  it.each<[string, Change]>([
+    ['leaves the group', edit({ groups: [leaving('north', member)] })],
+    ['is revoked', { kind: 'revoke', fp: member.fingerprint }],
+  ])('is no longer wrapped for a member that %s some versions later', (_how, change) => {
+    const grove = new Grove();
+    const groups = [group('north', member, other)];
+    grove.change(edit({ groups, secrets: [secret('key', 'north')] }), 'hunter2');
+    grove.change(edit({ set: [text('ntp', 'unrelated')] }));
+    expect(grove.change(change)).toBe('published');
+    expect(readersIn(grove)).toEqual([fingerprints([leader, other]).sort()]);
+  });
+
   // g[verify levels.no-lower-level] g[verify levels.secret-readers]
   it('gives a member no value until its key is known, and the key’s room is counted', () => {
     const grove = new Grove();
