@@ -3,7 +3,7 @@
  * With `--record`, each bench also replaces its own section of `latest.*` as soon as it ends.
  * `--part NAME` runs only that part of `convergence`, `field`, `files`, `lines`, `scale`, `traffic` or `watch`. `--released DIR` takes a built checkout of the release.
  */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildReleased } from './lib/builds.mjs';
 import { cleanUpAtTheEnd } from './lib/ending.mjs';
@@ -108,7 +108,7 @@ if (names.some((name) => besideRelease.includes(name))) buildReleased(values.rel
 if (names.includes('start')) await (await import('./start/bench.mjs')).fetchPackageNode();
 // Only the installation needs it. Node reads these certificates at every start, which adds time and memory to all that is compared.
 delete process.env.NODE_EXTRA_CA_CERTS;
-const results = fileURLToPath(new URL('results/', import.meta.url));
+const results = join(import.meta.dirname, 'results');
 const sections = [];
 let markdown = '';
 for (const name of names) {
@@ -116,8 +116,8 @@ for (const name of names) {
   const measured = await benches[name](settings, log).catch((error) => failed(name, error));
   const section = { name: nameOfRun(name), machine, settings: settings[name], ...measured };
   sections.push(section);
-  markdown = writeResults(`${results}partial`, sections);
-  if (values.record) recordResult(`${results}latest`, section);
+  markdown = writeResults(join(results, 'partial'), sections);
+  if (values.record) recordResult(join(results, 'latest'), section);
 }
 process.stdout.write(markdown);
 

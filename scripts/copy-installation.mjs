@@ -1,9 +1,8 @@
 /** An installation of this build with other packages than this machine's, for the tests and for other processors. */
 import { cpSync, lstatSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 
 /**
  * Copies the programs to `directory` and links to every installed package but those named, a scope or a package each.

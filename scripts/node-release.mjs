@@ -12,7 +12,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { refuseOlderNode } from '../src/protocol/node-release.ts';
 import { processorOf } from './package-contents.mjs';
 
@@ -27,7 +26,7 @@ const testCopyHashes = {
   arm64: 'sha512-NK7EaNKQmgpHGI3bk48eZsXdgLUlg5Bj3kFw0xZqdDcNnZqlIZzcmUeR9NmMTIanFSIpVzrcTi9zOzfdFoyxFQ==',
 };
 
-export const packagesCache = fileURLToPath(new URL('../node_modules/.cache/packages', import.meta.url));
+export const packagesCache = join(import.meta.dirname, '../node_modules/.cache/packages');
 const sumsName = 'SHASUMS256.txt';
 const versionHeader = 'include/node/node_version.h';
 const sumsBounds = { bytesMax: 2 ** 20, timeoutMs: 30_000 };

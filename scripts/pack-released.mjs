@@ -7,11 +7,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { transformSync } from 'esbuild';
 import { released, releasedCommit } from './releases.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 /** Not needed to run a node or a command. */
 const leftOut = /^src\/(demo|simulation|inspector\/(web|charts))\//;
 const copied = /^(migrations\/.*|package.json|packaging\/(debian\/|seedling).*)$/;

@@ -5,8 +5,7 @@
  * `g[verify …]`. Prints what is missing on either side and exits 1; `--json` prints the whole table.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join, relative, resolve, sep } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join, relative, sep } from 'node:path';
 
 /** The letter of a rule's id says which book it is in. A book is a page and the folder of the same name. */
 const books = { t: 'transport', g: 'grove', i: 'operator' };
@@ -159,7 +158,7 @@ function readLines(path) {
 
 /** @param {readonly string[]} options */
 function main(options) {
-  const result = checkSpec(fileURLToPath(new URL('..', import.meta.url)));
+  const result = checkSpec(join(import.meta.dirname, '..'));
   if (options.includes('--json')) {
     console.log(JSON.stringify(result, null, 2));
   } else {
@@ -171,6 +170,6 @@ function main(options) {
   process.exitCode = result.problems.length === 0 && result.rules.length > 0 ? 0 : 1;
 }
 
-if (process.argv[1] !== undefined && resolve(process.argv[1]) === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   main(process.argv.slice(2));
 }

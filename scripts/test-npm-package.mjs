@@ -12,7 +12,6 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { PageBlocks } from './package-tests/page-blocks.mjs';
 import { simulationExample } from './simulation-example.mjs';
@@ -32,7 +31,7 @@ console.log(node.fingerprint);
 await node.close();
 `;
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const nobody = 65_534;
 const isRoot = process.getuid?.() === 0;
 

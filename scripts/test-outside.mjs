@@ -18,13 +18,12 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 const { check } = await import('../test/outside/checker/check.ts');
 
 const loader = new URL('../test/support/load-typescript.mjs', import.meta.url).href;
-const runProgram = fileURLToPath(new URL('../test/outside/run.ts', import.meta.url));
+const runProgram = join(import.meta.dirname, '../test/outside/run.ts');
 /** The kernel ends the nodes, and removes their disks and addresses, when the run ends. */
 const ownNamespaces = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
 const detailCharactersMax = 200;

@@ -14,7 +14,6 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { readContainerfile } from './containerfile.mjs';
 import { downloadNode, NodeUnreachable } from './node-release.mjs';
@@ -135,7 +134,7 @@ const allParts = [
   'arm',
 ];
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 /** @type {{ readonly [version: string]: string }} */
 const releases = { 12: 'bookworm', 13: 'trixie' };
 /** What the package depends on, the shells whose completions are tried, systemd, and the services of the recipes. */
@@ -229,7 +228,7 @@ async function prepare() {
     if (parts.includes('web-releases')) fetchModules(out, webModules);
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
     const again = [
-      fileURLToPath(import.meta.url),
+      import.meta.filename,
       '--isolated',
       out,
       '--debian',

@@ -12,11 +12,10 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { testCopyOfNode } from './node-release.mjs';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
+const root = join(import.meta.dirname, '..');
 const libraries = '/usr/aarch64-linux-gnu';
 /** An emulated node takes seconds for what takes a moment here, and minutes on a busy machine. */
 const deadlineMs = 30 * 60_000;

@@ -11,12 +11,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import SqliteDatabase from 'better-sqlite3';
 
 const execute = promisify(execFile);
-const programs = fileURLToPath(new URL('../dist/src/', import.meta.url));
+const programs = join(import.meta.dirname, '../dist/src');
 const count = readCount(process.argv[2]);
 /** Long enough for fifty processes on one busy processor. */
 const timeoutSeconds = 1_200;

@@ -4,7 +4,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import { checkSpec } from '../scripts/spec.mjs';
 
@@ -21,7 +20,7 @@ const good = {
 
 describe('the rules of the project', () => {
   it('each have an implementation and a test, and no reference names an unknown rule', () => {
-    const { rules, problems } = checkSpec(fileURLToPath(new URL('..', import.meta.url)));
+    const { rules, problems } = checkSpec(join(import.meta.dirname, '..'));
     expect(problems.map(({ file, line, id, message }) => `${file}:${line} ${id} ${message}`)).toEqual([]);
     expect(new Set(rules.map((rule) => rule.id[0]))).toEqual(new Set(['t', 'g', 'i']));
   });

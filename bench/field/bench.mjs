@@ -2,14 +2,14 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { loadavg } from 'node:os';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
 import { released } from '../lib/builds.mjs';
 import { endWithRun } from '../lib/ending.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 
 const title = 'Behind NAT, on slow lines and on metered ones';
-const pathOf = (file) => fileURLToPath(new URL(file, import.meta.url));
+const pathOf = (file) => join(import.meta.dirname, file);
 const apart = ['--map-root-user', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 const needed =
   'mount -t tmpfs own /run && ip netns add trial && nft add table ip trial && tc -V && python3 -V';

@@ -2,13 +2,13 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { sleep, until } from '../lib/time.mjs';
 import { FieldNode } from './field-node.mjs';
 import { listening, paramCharacters } from './groves.mjs';
 
-const crowdProgram = fileURLToPath(new URL('crowd.mjs', import.meta.url));
+const crowdProgram = join(import.meta.dirname, 'crowd.mjs');
 const crowdWaitMsMax = 1_200_000;
 /** Time for the last change and its reports. */
 const afterMs = 10_000;

@@ -4,9 +4,9 @@
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 
-const linkProgram = fileURLToPath(new URL('../network/link.py', import.meta.url));
+const linkProgram = join(import.meta.dirname, '../network/link.py');
 const mappingSeconds = 20;
 
 const counting = `

@@ -1,13 +1,13 @@
 /** Files that a signed app carries. Each part measures in namespaces that end with it; this file prints the rows. */
 import { loadavg } from 'node:os';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { lackOfNamespaces, runPart } from '../field/bench.mjs';
 import { noWorse, released } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { releasesOf } from './releases.mjs';
 
 const title = 'Files';
-const program = fileURLToPath(new URL('part.mjs', import.meta.url));
+const program = join(import.meta.dirname, 'part.mjs');
 
 const row = (name, value, target) => [
   name,

@@ -11,10 +11,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { newFolder } from './kiosk.mjs';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 const cache = join(root, 'node_modules/.cache/releases');
 
 const run = (cwd, [command, ...args], env = {}) =>

@@ -3,10 +3,10 @@
  * Each section names its own revision and machine, so one bench can be measured again without the others.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { summarise } from './statistics.mjs';
 
-const root = fileURLToPath(new URL('../../', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 
 /**
  * @typedef {Record<'revision' | 'date' | 'cpu' | 'os' | 'node', string> & Record<'cores' | 'loadBefore' | 'memoryGiB', number> &
@@ -66,7 +66,7 @@ function withoutSamples(data) {
 }
 
 /** The path of the checkout differs from machine to machine. */
-const withoutRoot = (/** @type {string} */ text) => text.replaceAll(root, '');
+const withoutRoot = (/** @type {string} */ text) => text.replaceAll(`${root}/`, '');
 
 /** @param {Section} section */
 function renderSection({ name, title, machine, notes, tables }) {

@@ -5,10 +5,10 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { endWithRun } from '../lib/ending.mjs';
 
-const linkProgram = fileURLToPath(new URL('link.py', import.meta.url));
+const linkProgram = join(import.meta.dirname, 'link.py');
 const ends = ['10.20.0.1', '10.20.0.2'];
 /** In a line of `/proc/net/dev`, after eight counters of what was received. */
 const sentBytesColumn = 8;

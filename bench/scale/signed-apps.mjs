@@ -7,7 +7,6 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { fileOf, released } from '../lib/builds.mjs';
 import { sleep } from '../lib/time.mjs';
 
@@ -47,10 +46,8 @@ else await serve(process.argv[2], process.argv[3]);
 async function compare(other) {
   if (other === undefined) throw new Error('name a built checkout to compare with');
   const directory = mkdtempSync(join(tmpdir(), 'grove-bench-signed-'));
-  const roots = [resolve(other), fileURLToPath(new URL('../..', import.meta.url))];
-  const leaders = roots.map((root, index) =>
-    fork(fileURLToPath(import.meta.url), [root, join(directory, `${index}`)]),
-  );
+  const roots = [resolve(other), join(import.meta.dirname, '../..')];
+  const leaders = roots.map((root, index) => fork(import.meta.filename, [root, join(directory, `${index}`)]));
   try {
     await Promise.all(leaders.map((leader) => once(leader, 'message')));
     process.stdout.write('| publish | other (ms) | this (ms) | ratio |\n| --- | --- | --- | --- |\n');

@@ -2,7 +2,7 @@
  * Traffic: what the nodes of a group send while nothing is published, and for one changed value. The groups of all systems and sizes are
  * idle at the same time, each in a network namespace of its own, whose counter has every byte.
  */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { lackOfNamespaces, runPart } from '../field/bench.mjs';
 import { startCluster, stopCluster } from '../group/cluster.mjs';
 import { released } from '../lib/builds.mjs';
@@ -11,7 +11,7 @@ import { sleep } from '../lib/time.mjs';
 import { openNamespace, whyNoNamespace } from '../network/namespace.mjs';
 
 const dayMs = 24 * 60 * 60_000;
-const program = fileURLToPath(new URL('changes.mjs', import.meta.url));
+const program = join(import.meta.dirname, 'changes.mjs');
 const benches = {
   idle: benchIdle,
   change: (settings) =>

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { say } from './machines.mjs';
 import { tryUpgrades } from './upgrades.mjs';
 
@@ -10,7 +9,7 @@ import { tryUpgrades } from './upgrades.mjs';
 /** @typedef {import('./machines.mjs').Site} Site */
 /** @typedef {{ readonly deb: string, readonly archive: string }} Packages */
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 const state = 'systemctl show --value --property=ActiveState';
 
 /** The blocks of commands that have not run yet, by heading. */

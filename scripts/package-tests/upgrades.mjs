@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { released } from '../releases.mjs';
 import { say } from './machines.mjs';
 import { changePassword, goBack, publishService, serviceOf } from './password-service.mjs';
@@ -80,7 +79,7 @@ export function packReleased(deb, place) {
   const grove = join(tree, 'usr/lib/grove');
   execFileSync('dpkg-deb', ['--raw-extract', deb, tree]);
   for (const part of ['dist', 'migrations', 'package.json']) rmSync(join(grove, part), { recursive: true });
-  const archive = fileURLToPath(new URL(`../../test/released/seedlingd-${released}.tar.gz`, import.meta.url));
+  const archive = join(import.meta.dirname, `../../test/released/seedlingd-${released}.tar.gz`);
   execFileSync('tar', ['--extract', '--no-same-owner', '--file', archive, '--directory', grove]);
   // The archive has the plain modules, and no bundles.
   replaceIn(join(tree, 'usr/bin/seedling-ctl'), /seedling-ctl\.cjs/, 'seedling-ctl.js');

@@ -1,13 +1,12 @@
 /** Where the package is installed: the sources and the compiled files lie at different depths below it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 let known: string | null = null;
 let version: string | null = null;
 
 export function packageRoot(): string {
-  known ??= find(dirname(fileURLToPath(import.meta.url)));
+  known ??= find(import.meta.dirname);
   return known;
 }
 

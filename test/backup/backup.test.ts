@@ -13,7 +13,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
 import { openSecretBox } from '../../src/keys/secret-box/index.ts';
@@ -161,7 +160,7 @@ describe('a restore', () => {
   );
 
   it('opens an encrypted backup of 0.5.0', async () => {
-    file = fileURLToPath(new URL('../released/format-27/encrypted.backup', import.meta.url));
+    file = join(import.meta.dirname, '../released/format-27/encrypted.backup');
     await done(restore('--passphrase-file', passphrase));
     // So many bytes that they are decrypted in several pieces.
     const noise = createHash('shake256', { outputLength: 90_000 }).digest('base64');

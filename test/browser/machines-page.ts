@@ -1,11 +1,10 @@
 /** Helpers for tests of the machines view. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Page } from 'playwright-core';
 import type { Place } from '../processes/support.ts';
 
-const simulation = fileURLToPath(new URL('../../dist/src/simulation/program/grove-sim.js', import.meta.url));
+const simulation = join(import.meta.dirname, '../../dist/src/simulation/program/grove-sim.js');
 
 /** One change on the chart: a state that was marked, or the words of a transition. `stepAt`: when the node took it. */
 export interface Mark {

@@ -2,11 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../cli/ctl.ts';
 
-const script = fileURLToPath(new URL('../../docs/example-repository/ci.sh', import.meta.url));
+const script = join(import.meta.dirname, '../../docs/example-repository/ci.sh');
 
 it.each(['--depth=1', '--filter=blob:none', '--depth=1 --filter=blob:none'])(
   "the example's job completes a clone that was made with %s",

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { readSignableApp } from '../../src/deploy/apps/index.ts';
 import { definitionText } from '../../src/deploy/apps/rules/definition-change.ts';
@@ -34,7 +34,7 @@ it.each([
 ] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (release) => {
-    const archive = fileURLToPath(new URL(`../released/recipes-${release}.tar.gz`, import.meta.url));
+    const archive = join(import.meta.dirname, `../released/recipes-${release}.tar.gz`);
     const { path, remove } = temporaryDirectory();
     onTestFinished(remove);
     unpackReleased(`${path}/released`);

@@ -4,15 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { exitCodes, runCtl } from '../../src/cli/index.ts';
 import { readConfiguration } from '../../src/daemon/program/configuration.ts';
 
-const unit = readFileSync(
-  fileURLToPath(new URL('../../packaging/seedlingd.service', import.meta.url)),
-  'utf8',
-);
+const unit = readFileSync(join(import.meta.dirname, '../../packaging/seedlingd.service'), 'utf8');
 const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0;
 
 let directory = '';

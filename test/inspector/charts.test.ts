@@ -1,4 +1,5 @@
 /** Charts of the real machines: they contain every state and transition of the definition, and nothing overlaps. */
+import { join } from 'node:path';
 import ELK from 'elkjs/lib/elk.bundled.js';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { AnyStateMachine, AnyStateNode } from 'xstate';
@@ -18,13 +19,13 @@ interface Drawn {
   readonly chart: Chart;
 }
 
-const root = new URL('../..', import.meta.url).pathname;
+const root = join(import.meta.dirname, '../..');
 const drawn: Drawn[] = [];
 
 beforeAll(async () => {
   // The layout library's types describe another export than its module has.
   const elk = new (ELK as unknown as new () => ConstructorParameters<typeof Object>[0])();
-  const machines = await readMachines(root, (file) => import(`${root}${file}.ts`));
+  const machines = await readMachines(root, (file) => import(join(root, `${file}.ts`)));
   for (const { machine, title, about, delays } of machines) {
     drawn.push({ machine, chart: await layOut(describeMachine(machine, { title, about, delays }), elk) });
   }

@@ -3,7 +3,7 @@
  * what this program seals and makes the same bytes from the same keys.
  */
 import { execFileSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import {
   agreeWith,
@@ -18,7 +18,7 @@ import {
 import { wrapKeyFor } from '../protocol/fixtures.ts';
 import { agreementOfSeed, createPureSigner } from '../support/pure-signer.ts';
 
-const program = fileURLToPath(new URL('open-secret.py', import.meta.url));
+const program = join(import.meta.dirname, 'open-secret.py');
 const groveId = '0b0f6c1e-6a3e-4f0e-9f53-1d2c3b4a5968';
 const place = { groveId, name: 'smtp-password', kind: 'password' } as const;
 const seed = '03'.repeat(32);

@@ -1,10 +1,9 @@
 /** Finds the statecharts in the files, so that none can be forgotten in a list. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type AnyStateMachine, StateMachine } from 'xstate';
 
-export const root = fileURLToPath(new URL('../..', import.meta.url));
+export const root = join(import.meta.dirname, '../..');
 
 export async function allCharts(): Promise<readonly AnyStateMachine[]> {
   const exported = await exportsOf([...filesIn('machines', '.ts'), ...filesIn('src', '-machine.ts')]);

@@ -3,10 +3,9 @@ import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-const program = fileURLToPath(new URL('../../dist/src/simulation/program/grove-sim.js', import.meta.url));
+const program = join(import.meta.dirname, '../../dist/src/simulation/program/grove-sim.js');
 
 interface Run {
   readonly exitCode: number;

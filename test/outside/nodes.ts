@@ -3,7 +3,6 @@ import { type ChildProcess, execFile, execFileSync, fork } from 'node:child_proc
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import type { MethodName, RequestOf, Result, ResultOf } from '../../src/daemon/index.ts';
 import { isOlder, orderOf } from './checker/versions.ts';
 import type { Entry, Observation, Operation, Purpose, Request, Signed } from './history.ts';
@@ -13,8 +12,8 @@ export const diskBytes = 96 * 2 ** 20;
 /** Longer than any wait of a leader. A request without an answer by then has the outcome `unknown`. */
 const answerWithinMs = 75_000;
 const stderrCharactersMax = 2_000;
-const nodeProgram = fileURLToPath(new URL('node-program.mjs', import.meta.url));
-const ctlProgram = fileURLToPath(new URL('../../dist/src/cli/seedling-ctl.cjs', import.meta.url));
+const nodeProgram = join(import.meta.dirname, 'node-program.mjs');
+const ctlProgram = join(import.meta.dirname, '../../dist/src/cli/seedling-ctl.cjs');
 
 export type ToNode =
   | { readonly kind: 'skew'; readonly skewMs: number }

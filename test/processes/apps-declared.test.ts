@@ -14,7 +14,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type Member, request, settled, show, startGrove } from './apps-support.ts';
@@ -476,7 +475,7 @@ it.runIf(spawnSync('unshare', ['--pid', '--fork', '--mount-proc', 'true']).statu
 
 // g[verify store.migrations] g[verify apps.one-owner]
 it('a node of the released version goes on with its apps, its secrets, and two that write one file', async () => {
-  const released = fileURLToPath(new URL('../released/format-3/', import.meta.url));
+  const released = join(import.meta.dirname, '../released/format-3');
   const directory = place.directory('a');
   mkdirSync(directory, { mode: 0o700 });
   writeFileSync(join(directory, 'grove.db'), gunzipSync(readFileSync(join(released, 'grove.db.gz'))), {

@@ -2,14 +2,13 @@
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
 import { expect, it, onTestFinished } from 'vitest';
 import { copyInstallation } from '../../scripts/copy-installation.mjs';
 import { temporaryDirectory } from '../cli/ctl.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 
 async function run(program: string, ...argv: string[]): Promise<string> {
   const flags = ['--enable-source-maps', '--input-type=module', '--eval', program];

@@ -2,13 +2,12 @@
 import { execFile } from 'node:child_process';
 import { appendFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { unpackReleased } from '../released/program.ts';
 import { formGrove } from './publishing.ts';
 import { type CtlRun, createPlace, ctlProgram, type Daemon, deadlineMs } from './support.ts';
 
-const script = fileURLToPath(new URL('../../docs/example-repository/ci.sh', import.meta.url));
+const script = join(import.meta.dirname, '../../docs/example-repository/ci.sh');
 const patiently = { timeout: deadlineMs, interval: 500 };
 
 /** A day that is not today in any time zone. */

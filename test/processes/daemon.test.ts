@@ -2,7 +2,6 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { variations } from '../long-run.ts';
 import { canSeparate, layCable } from './namespaces.ts';
@@ -133,7 +132,7 @@ describe('a daemon that receives a stop signal', () => {
   it.each(['SIGTERM', 'SIGINT', 'SIGHUP'])(
     'by %s at the last moment before it starts, exits with 0 and does not start',
     async (signal) => {
-      const program = fileURLToPath(new URL('programs/stop-before-start.mjs', import.meta.url));
+      const program = join(import.meta.dirname, 'programs/stop-before-start.mjs');
       const child = startChild(program, [], { STOP_WITH: signal });
       expect(await child.exited).toEqual({ code: 0, signal: null });
       expect([child.stdout, child.stderr]).toEqual([[], []]);

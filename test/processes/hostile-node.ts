@@ -4,7 +4,6 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { helperThreadFlag } from '../../src/heap/index.ts';
 import {
@@ -15,7 +14,7 @@ import {
 import type { Json } from '../../src/protocol/index.ts';
 import { createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
 
-const daemon = fileURLToPath(new URL('../../dist/src/daemon/seedlingd.js', import.meta.url));
+const daemon = join(import.meta.dirname, '../../dist/src/daemon/seedlingd.js');
 
 export interface LogLine {
   readonly level: number;

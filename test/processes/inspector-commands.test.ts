@@ -3,7 +3,6 @@
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { extract } from 'tar-stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -165,7 +164,7 @@ describe('grove-sim --inspect', () => {
   });
 });
 
-const simProgram = fileURLToPath(new URL('../../dist/src/simulation/program/grove-sim.js', import.meta.url));
+const simProgram = join(import.meta.dirname, '../../dist/src/simulation/program/grove-sim.js');
 
 function shownAt(child: ChildProcess): Promise<URL> {
   let text = '';

@@ -3,12 +3,11 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ask, type Page, pageOf } from '../inspector/http.ts';
 import { createPlace, ctlProgram, type Daemon, type Place } from './support.ts';
 
-const documents = fileURLToPath(new URL('../../docs/monitoring', import.meta.url));
+const documents = join(import.meta.dirname, '../../docs/monitoring');
 const stranger = 'ab'.repeat(32);
 
 let place: Place;

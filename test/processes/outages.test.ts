@@ -1,12 +1,11 @@
 /** Nodes inside a program, whose machine fails them for 20 seconds. Needs a C compiler. */
 import { execFile, execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { temporaryDirectory } from '../cli/ctl.ts';
 
-const beside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+const beside = (name: string) => join(import.meta.dirname, name);
 
 async function outage(fault: 'descriptors' | 'reads'): Promise<string> {
   const { path, remove } = temporaryDirectory();

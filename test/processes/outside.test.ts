@@ -1,12 +1,11 @@
 /** One short run of the test from outside, which test/outside has. `npm run test:long` plays many seeds with all kinds of faults. */
 import { execFile } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { History } from '../outside/history.ts';
 
-const command = fileURLToPath(new URL('../../scripts/test-outside.mjs', import.meta.url));
+const command = join(import.meta.dirname, '../../scripts/test-outside.mjs');
 /** Above the deadlines of a run together, so that a stuck grove is named by the checker. */
 const timeoutMs = 600_000;
 

@@ -2,7 +2,7 @@
  * A leader killed in the middle of publishing, at every step: whatever it had signed by then, nobody ever sees two payloads
  * under one number. `CRASH_ROUNDS` in the environment sets the number of kills; `npm run test:long` makes hundreds.
  */
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { VersionId } from '../../src/protocol/types.ts';
 import { type Child, connectLocally, createPlace, ctl, type Place, startChild, within } from './support.ts';
@@ -10,8 +10,8 @@ import { type Child, connectLocally, createPlace, ctl, type Place, startChild, w
 /** By default every step kills one leader in its first publish. Further rounds also kill leaders in their second. */
 const rounds = Number(process.env.CRASH_ROUNDS ?? '') || 6;
 const roundMsMax = 2_000;
-const leaderProgram = fileURLToPath(new URL('programs/crashing-leader.mjs', import.meta.url));
-const followersProgram = fileURLToPath(new URL('programs/followers.mjs', import.meta.url));
+const leaderProgram = join(import.meta.dirname, 'programs/crashing-leader.mjs');
+const followersProgram = join(import.meta.dirname, 'programs/followers.mjs');
 
 /** The steps of a publish in their order. */
 const steps = ['signed', 'stored', 'sent-to-one', 'sent', 'published', 'answered'] as const;

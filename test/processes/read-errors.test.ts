@@ -2,14 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, statSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { formGrove } from './publishing.ts';
 import { createPlace, type Daemon, deadlineMs } from './support.ts';
 
 const always = 100_000;
 
-const beside = (name: string) => fileURLToPath(new URL(name, import.meta.url));
+const beside = (name: string) => join(import.meta.dirname, name);
 
 function placeWithFaults() {
   const place = createPlace();

@@ -1,10 +1,9 @@
 /** Runs the daemon as another user, who may be unable to enter the folder of the clone. */
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { StartOptions } from './support.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 const mountParts = `
 for part in dist migrations node_modules; do mkdir "$1/$part"; mount --bind "$0/$part" "$1/$part"; done
 shift; exec "$@"`;

@@ -22,7 +22,7 @@
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { startNode } from '../../src/daemon/index.ts';
@@ -34,7 +34,7 @@ import { createPlace, ctl, type Daemon, deadlineMs, type Place } from './support
 type Format = number | string;
 
 const fileOf = (format: Format, name: string) =>
-  fileURLToPath(new URL(`../released/format-${format}/${name}`, import.meta.url));
+  join(import.meta.dirname, `../released/format-${format}/${name}`);
 
 function placeWith(format: Format, directory = '.'): Place {
   const place = createPlace();

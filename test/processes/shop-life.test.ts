@@ -2,11 +2,10 @@
 import { execFile } from 'node:child_process';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
 import { createPlace, ctlProgram, type Daemon, deadlineMs } from './support.ts';
 
-const jobPath = fileURLToPath(new URL('../../docs/example-repository/ci.sh', import.meta.url));
+const jobPath = join(import.meta.dirname, '../../docs/example-repository/ci.sh');
 const till = {
   app: 'till',
   params: [

@@ -1,4 +1,5 @@
 /** The layer must load in a browser: it is bundled for one here, and run without Node's globals. */
+import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { build } from 'esbuild';
 import { describe, expect, it } from 'vitest';
@@ -15,7 +16,7 @@ describe('the layer of the rules', () => {
           const read = parseMessage(encodeMessage({ type: 'version', ...signed }));
           globalThis.outcome = [digest.hash, read.ok, verifyDigest(digestPayload(read.value.payload), signed.signature, signed.leader_key, signer)];
         `,
-        resolveDir: new URL('../../src/protocol', import.meta.url).pathname,
+        resolveDir: join(import.meta.dirname, '../../src/protocol'),
         loader: 'ts',
       },
       bundle: true,

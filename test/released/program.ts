@@ -3,15 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { released } from '../../scripts/releases.mjs';
 import type { runCtl } from '../../src/cli/index.ts';
 
-const packages = fileURLToPath(new URL('../../node_modules', import.meta.url));
+const packages = join(import.meta.dirname, '../../node_modules');
 
 /** Unpacks the release into a new directory and returns its `seedlingd.js`. */
 export function unpackReleased(directory: string): string {
-  const archive = fileURLToPath(new URL(`seedlingd-${released}.tar.gz`, import.meta.url));
+  const archive = join(import.meta.dirname, `seedlingd-${released}.tar.gz`);
   mkdirSync(directory);
   execFileSync('tar', ['-x', '-z', '-f', archive, '-C', directory]);
   symlinkSync(packages, join(directory, 'node_modules'));

@@ -1,13 +1,13 @@
 /** The container's instructions fit the programs. `npm run test:packages` runs its commands. */
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { readContainerfile } from '../../scripts/containerfile.mjs';
 import { describeCtl } from '../../src/cli/index.ts';
 import { readConfiguration } from '../../src/daemon/program/configuration.ts';
 
-const file = fileURLToPath(new URL('../../packaging/Containerfile', import.meta.url));
+const file = join(import.meta.dirname, '../../packaging/Containerfile');
 const container = readContainerfile(readFileSync(file, 'utf8'));
 
 it('a container listens for other machines on the port that it exposes, with its data in its volume', () => {

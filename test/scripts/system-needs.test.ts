@@ -1,11 +1,11 @@
 /** `npm run test:system` on a machine that is not prepared for it. */
 import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { whyUnfit } from '../../scripts/system-needs.mjs';
 
 it('names all missing programs and their packages in one line, and runs no test', () => {
-  const runner = fileURLToPath(new URL('../../scripts/test.mjs', import.meta.url));
+  const runner = join(import.meta.dirname, '../../scripts/test.mjs');
   const run = spawnSync(process.execPath, [runner, 'system'], {
     env: { PATH: '/nowhere' },
     encoding: 'utf8',

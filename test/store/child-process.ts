@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
 export interface ChildProgram {
@@ -23,12 +22,12 @@ export interface BuiltProgram {
 
 /** Built inside the package, where the program finds its dependencies and the migrations. */
 export async function buildProgram(name: string): Promise<BuiltProgram> {
-  const cache = fileURLToPath(new URL('../../node_modules/.cache', import.meta.url));
+  const cache = join(import.meta.dirname, '../../node_modules/.cache');
   mkdirSync(cache, { recursive: true });
   const directory = mkdtempSync(join(cache, 'grove-store-'));
   const program = join(directory, `${name}.mjs`);
   await build({
-    entryPoints: [fileURLToPath(new URL(`programs/${name}.ts`, import.meta.url))],
+    entryPoints: [join(import.meta.dirname, `programs/${name}.ts`)],
     bundle: true,
     platform: 'node',
     format: 'esm',

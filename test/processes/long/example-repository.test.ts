@@ -2,13 +2,12 @@
 import { execFile } from 'node:child_process';
 import { appendFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
 import { createPlace, type Place } from '../support.ts';
 
-const root = fileURLToPath(new URL('../../..', import.meta.url));
+const root = join(import.meta.dirname, '../../..');
 let place: Place;
 beforeEach(() => {
   place = createPlace();
