@@ -1,7 +1,7 @@
 /** A root helper that does not answer, behind a socket that stays open as systemd's does. */
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
 import { type Answer, createHelperClient } from '../../../src/deploy/helper/index.ts';
 import { rolloutOf } from '../../../src/deploy/operate/fleet/rollout.ts';
@@ -121,12 +121,26 @@ it('a helper that answers pings and ends at each call is silent until a call suc
   expect(client.state?.()).toBe('answering');
 });
 
-it('a run is refused without any wait when no helper listens', async () => {
-  const { client } = clientOf({ path: join(temporaryDirectory(), 'none.sock') });
-  const turn = { id: crypto.randomUUID(), turn: runTurns.challenge, body: '', member: 'ab'.repeat(32) };
-  const answered = vi.fn();
-  client.passRun(turn, answered);
-  await expect
-    .poll(() => answered.mock.calls)
-    .toEqual([[{ ok: false, reason: expect.stringContaining('root helper does not work') }]]);
+describe('a run', () => {
+  const turnOf = (turn: number) => ({ id: crypto.randomUUID(), turn, body: '', member: 'ab'.repeat(32) });
+  const refusal = { ok: false, reason: expect.stringContaining('root helper does not work') };
+
+  it('is refused without any wait when no helper listens', async () => {
+    const { client } = clientOf({ path: join(temporaryDirectory(), 'none.sock') });
+    const answered = vi.fn();
+    client.passRun(turnOf(runTurns.challenge), answered);
+    await expect.poll(() => answered.mock.calls).toEqual([[refusal]]);
+  });
+
+  it('is refused when its helper is silent, unless it has begun and can repeat its turn', async () => {
+    const front = socketFor({});
+    front.instead = (socket) => void socket.resume();
+    const { clock, client } = clientOf(front);
+    const [begun, fresh] = [vi.fn(), vi.fn()];
+    client.passRun(turnOf(runTurns.order + 1), begun);
+    client.passRun(turnOf(runTurns.challenge), fresh);
+    clock.advance(120_000);
+    await expect.poll(() => fresh.mock.calls).toEqual([[refusal]]);
+    expect(begun).not.toHaveBeenCalled();
+  });
 });
