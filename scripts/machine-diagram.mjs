@@ -31,21 +31,25 @@ export function diagramOf(machine, defaults) {
 }
 
 /**
- * What the diagram leaves out, state by state.
+ * What the diagram leaves out. States that run and hear the same share a row, and only delays that no transition shows are listed.
  * @param {Machine} machine
  * @param {Delays} defaults
+ * @param {string} diagram the text of the diagram, if it has one
  */
-export function statesOf(machine, defaults) {
-  const rows = nodesBelow(machine.root, true).flatMap((node) => {
+export function statesOf(machine, defaults, diagram = '') {
+  const states = nodesBelow(machine.root, true).flatMap((node) => {
     const stays = transitionsOf(node, machine, defaults).filter(({ target }) => target === null);
     // A transition without an event is named by its guard, as on an arrow.
     const hears = [...new Set(stays.map(({ event, guard }) => `\`${event || guard}\``))].join(', ');
     const runs = node.invoke.map(({ src }) => `\`${typeof src === 'string' ? src : 'an actor'}\``).join(', ');
     if (hears === '' && runs === '') return [];
-    const name = node.path.length === 0 ? 'any' : node.path.join('.');
-    return [`| ${name} | ${runs} | ${hears} |`];
+    return [{ name: node.path.length === 0 ? 'any' : node.path.join('.'), cells: `${runs} | ${hears}` }];
   });
+  const rows = [...Map.groupBy(states, ({ cells }) => cells)].map(
+    ([cells, alike]) => `| ${alike.map(({ name }) => name).join(', ')} | ${cells} |`,
+  );
   const delays = Object.keys(machine.implementations.delays)
+    .filter((name) => ![diagram, ...rows].some((text) => text.includes(`after ${name} `)))
     .map((name) => `\`${name}\` ${delayText(name, machine, defaults)}`)
     .join(', ');
   const table =
@@ -64,8 +68,12 @@ function levelLines(level, levels, indent) {
   const arrows = levels.get(level) ?? [];
   const lines = children.flatMap((child) => {
     const inner = Object.keys(child.states).length > 0;
-    const name = `state "${child.key}" as ${idOf(child)}`;
-    return inner ? [`${name} {`, ...levelLines(child, levels, '  '), '}'] : [name];
+    const id = idOf(child);
+    const name = id === child.key ? `state ${id}` : `state "${child.key}" as ${id}`;
+    if (inner) return [`${name} {`, ...levelLines(child, levels, '  '), '}'];
+    if (id !== child.key) return [name];
+    // An arrow declares its states, in the level where it stands.
+    return arrows.some(({ from, to }) => from === id || to === id) ? [] : [id];
   });
   const anywhere = anywhereIn(level);
   if (arrows.some(({ from }) => from === anywhere)) lines.push(`state "any state" as ${anywhere}`);
@@ -223,9 +231,13 @@ function pathBelow(ancestor, node) {
   return node.path.slice(ancestor.path.length).join('.');
 }
 
-/** @param {StateNode} node */
+/**
+ * Mermaid's ids are global, so a name that several states have gets its path.
+ * @param {StateNode} node
+ */
 function idOf(node) {
-  return node.path.join('_');
+  const namesakes = nodesBelow(node.machine.root, false).filter(({ key }) => key === node.key);
+  return namesakes.length === 1 ? node.key : node.path.join('_');
 }
 
 /** @param {StateNode} level */

@@ -48,16 +48,12 @@ describe('the diagram of a machine', () => {
   it('has its states, nested ones inside, with events, guards and delays on the arrows', () => {
     expect(diagramOf(machine, defaults).split('\n')).toEqual([
       'stateDiagram-v2',
-      '  state "resting" as resting',
-      '  state "moving" as moving {',
-      '    state "slow" as moving_slow',
-      '    state "fast" as moving_fast',
+      '  state moving {',
       '    state "any state" as moving_any',
-      '    [*] --> moving_slow',
-      '    moving_any --> moving_fast : go',
-      '    moving_slow --> moving_fast : [isReady]',
+      '    [*] --> slow',
+      '    moving_any --> fast : go',
+      '    slow --> fast : [isReady]',
       '  }',
-      '  state "over" as over',
       '  state "any state" as any',
       '  [*] --> resting',
       '  any --> over : stop',
@@ -67,6 +63,18 @@ describe('the diagram of a machine', () => {
       '  moving --> over : leap (from fast)',
       '  over --> [*]',
     ]);
+  });
+
+  it('tells states of one name apart, and declares a state without arrows', () => {
+    const twins = setup({}).createMachine({
+      initial: 'left',
+      states: { left: { initial: 'idle', states: { idle: {}, lonely: {} } }, idle: {} },
+    });
+    expect(diagramOf(twins, {})).toContain('  state left {\n    state "idle" as left_idle\n    lonely\n');
+  });
+
+  it('does not list a delay again that an arrow shows', () => {
+    expect(statesOf(machine, defaults, diagramOf(machine, defaults))).not.toContain('Delays');
   });
 
   it('names a transition that has neither an event nor a target by its guard', () => {

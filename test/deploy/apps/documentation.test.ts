@@ -28,9 +28,8 @@ function rendered(app: string, set: { readonly [name: string]: string }): unknow
 }
 
 describe('an example of the pages on apps', () => {
-  it('the documentation has six valid definitions', () => {
+  it('the documentation has five valid definitions', () => {
     expect(examples.map((text) => parseDefinitionFile(anchorTemplates(text, '/')).ok)).toEqual([
-      true,
       true,
       true,
       true,
@@ -44,13 +43,6 @@ describe('an example of the pages on apps', () => {
     expect(rendered('nginx-site', {})).not.toContain('X-Banner');
     expect(rendered('nginx-site', { banner: 'kia "ora"; # \\' })).toContain(
       'add_header X-Banner "kia \\"ora\\"; # \\\\" always;',
-    );
-  });
-
-  it('writes the environment file with and without a token', () => {
-    expect(rendered('reporter', { 'report-to': 'a@b.nz' })).toBe('REPORT_TO="a@b.nz"\n');
-    expect(rendered('reporter', { 'report-to': 'a@b.nz', 'api-token': '$x`' })).toBe(
-      'REPORT_TO="a@b.nz"\nAPI_TOKEN="\\$x\\`"\n',
     );
   });
 

@@ -1,10 +1,6 @@
 /** A mistake that is found before a member meets it. The leader's answers and `check` have the same. */
 export interface Finding {
-  /**
-   * `unknown-name`: no level has the followed name. `no-value`: these members lack it. `no-follow`: an app param lacks its line in `follow`.
-   * `doubt`: in the text of a definition. `unchecked`: the check took too long.
-   * `split-secret`: two apps of a member take one secret at different hours. `plain-secret`: an app's password is set as plain text.
-   */
+  /** docs/reference/settings-file.md explains the codes. */
   readonly code:
     | 'unknown-name'
     | 'no-value'
