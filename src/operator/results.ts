@@ -48,7 +48,7 @@ export type AskedBy = {
 };
 
 export interface AuditLine extends AskedBy {
-  /** Grows with each line. A node with 0.15.0 gives none. */
+  /** Grows with each line. Absent from an older node. */
   readonly id?: number;
   readonly at: string;
   readonly method: string;
