@@ -1,19 +1,19 @@
 /** The drawn page shows the machines as they are. */
 import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { setup } from 'xstate';
 import { drawMachines, drawPictures } from '../../scripts/draw-machines.mjs';
 import { diagramOf, statesOf } from '../../scripts/machine-diagram.mjs';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 
 describe('docs/machines.md', () => {
   it('is what `npm run docs` draws', async () => {
-    const drawn = await drawMachines(root, (file) => import(`${root}${file}.ts`));
+    const drawn = await drawMachines(root, (file) => import(join(root, `${file}.ts`)));
     expect(readFileSync(new URL('../../docs/machines.md', import.meta.url), 'utf8')).toBe(drawn);
-    for (const [path, svg] of await drawPictures(root, (file) => import(`${root}${file}.ts`)))
-      expect(readFileSync(`${root}docs/${path}`, 'utf8')).toBe(svg);
+    for (const [path, svg] of await drawPictures(root, (file) => import(join(root, `${file}.ts`))))
+      expect(readFileSync(join(root, 'docs', path), 'utf8')).toBe(svg);
   });
 });
 
