@@ -16,7 +16,7 @@ import { checkGuarantees } from './tidy/guarantees.ts';
 import { checkImports } from './tidy/layers.ts';
 import { checkLinks, checkNamedPaths } from './tidy/links.ts';
 import { checkExportedNames } from './tidy/names.ts';
-import { checkPage } from './tidy/page.ts';
+import { checkBrowserDisposal, checkPage } from './tidy/page.ts';
 import {
   checkLockedHashes,
   checkLockedPlatforms,
@@ -69,6 +69,7 @@ describe('the project', () => {
     ['has each file and folder that its pages name', checkNamedPaths],
     ['backs each guarantee with a rule, and with a check or a test', checkGuarantees],
     ['has a page without scripts and styles in its text', checkPage],
+    ['has no `using` in code for browsers', checkBrowserDisposal],
     ['names no path of one machine', checkMachinePaths],
     ['names no package registry', checkRegistryHosts],
     ['can be installed on every platform its packages know', checkLockedPlatforms],
@@ -504,6 +505,15 @@ describe('the checks of the repository', () => {
     expect(checkPage(tree)).toEqual([
       'src/inspector/web/a.tsx:2 has style=: use a class',
       'src/inspector/web/index.html:2 has <script: put it into a file',
+    ]);
+  });
+
+  it('find `using` in code for browsers', () => {
+    const text = 'using opened = open();\n';
+    const project = JSON.stringify({ include: ['machines/**/*'] });
+    const tree = treeOf({ 'tsconfig.browser.json': project, 'machines/a.ts': text, 'actors/a.ts': text });
+    expect(checkBrowserDisposal(tree)).toEqual([
+      'machines/a.ts:1 has using, which browsers lack: use finally',
     ]);
   });
 

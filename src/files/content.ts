@@ -23,21 +23,18 @@ export async function withFileContent<Result>(
   path: string,
   use: (content: Content) => Result | Promise<Result>,
 ): Promise<Result> {
-  const file = openSync(path, 'r');
-  try {
-    const { size } = fstatSync(file);
-    const chunks = function* (start = 0, end = size) {
-      const last = Math.min(end, size);
-      for (let position = start; position < last;) {
-        const chunk = Buffer.allocUnsafe(Math.min(chunkBytesMax, last - position));
-        const length = readSync(file, chunk, 0, chunk.length, position);
-        if (length === 0) throw new Error(`${path} became shorter while it was read`);
-        position += length;
-        yield chunk.subarray(0, length);
-      }
-    };
-    return await use({ size, chunks });
-  } finally {
-    closeSync(file);
-  }
+  using opened = new DisposableStack();
+  const file = opened.adopt(openSync(path, 'r'), closeSync);
+  const { size } = fstatSync(file);
+  const chunks = function* (start = 0, end = size) {
+    const last = Math.min(end, size);
+    for (let position = start; position < last;) {
+      const chunk = Buffer.allocUnsafe(Math.min(chunkBytesMax, last - position));
+      const length = readSync(file, chunk, 0, chunk.length, position);
+      if (length === 0) throw new Error(`${path} became shorter while it was read`);
+      position += length;
+      yield chunk.subarray(0, length);
+    }
+  };
+  return await use({ size, chunks });
 }

@@ -2,7 +2,7 @@
 
 /** Why a file cannot be read or written, to end a sentence that names it. The system's own text for a rare error. */
 export function fileReason(error: unknown): string {
-  return reasons[errorCode(error)] ?? String(Object(error).message ?? error);
+  return reasons[errorCode(error)] ?? String(Object(lastFailure(error)).message ?? error);
 }
 
 /** Why a file cannot be written. A new file is missing when its directory is. */
@@ -12,7 +12,12 @@ export function writeReason(error: unknown): string {
 
 /** The system's code for an error, or an empty text. It tests no class: in a sandbox such as Jest's, Node's errors have another `Error`. */
 export function errorCode(error: unknown): string {
-  return String(Object(error).code ?? '');
+  return String(Object(lastFailure(error)).code ?? '');
+}
+
+/** When closing fails after something else has, `using` throws both in a `SuppressedError`, which has no code. This is the later one. */
+export function lastFailure(error: unknown): unknown {
+  return Object(error).name === 'SuppressedError' ? Object(error).error : error;
 }
 
 /** True when the system gave one of these codes for an error. */

@@ -79,17 +79,15 @@ export function readKeysFile(path: string): Uint8Array | null {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
     throw new Error(`${path} cannot be read (${fileReason(error)})`, { cause: error });
   }
-  try {
-    const stat = fstatSync(descriptor);
-    if (!stat.isFile()) throw new Error(`${path} is not a file`);
-    if ((stat.mode & 0o002) !== 0) {
-      throw new Error(`${path} can be written by everybody, so it is not read: run chmod 600 on it`);
-    }
-    if (stat.size > keysFileBytesMax) throw new Error(`${path} is larger than ${keysFileBytesMax} bytes`);
-    return readFileSync(descriptor);
-  } finally {
-    closeSync(descriptor);
+  using opened = new DisposableStack();
+  opened.adopt(descriptor, closeSync);
+  const stat = fstatSync(descriptor);
+  if (!stat.isFile()) throw new Error(`${path} is not a file`);
+  if ((stat.mode & 0o002) !== 0) {
+    throw new Error(`${path} can be written by everybody, so it is not read: run chmod 600 on it`);
   }
+  if (stat.size > keysFileBytesMax) throw new Error(`${path} is larger than ${keysFileBytesMax} bytes`);
+  return readFileSync(descriptor);
 }
 
 /** Replaces the file in one step and keeps its mode. */

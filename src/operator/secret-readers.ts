@@ -76,7 +76,7 @@ export function describeReaderChanges(
   ];
   const names = new Map<string, Set<string>>();
   for (const { secret, fingerprints } of gained)
-    for (const fp of fingerprints) names.set(fp, (names.get(fp) ?? new Set()).add(secret.name));
+    for (const fp of fingerprints) names.getOrInsert(fp, new Set()).add(secret.name);
   const new_readers = after.members
     .filter(({ fp }) => names.has(fp))
     .map(({ fp, label }) => ({ fingerprint: fp, label, secrets: [...(names.get(fp) ?? [])] }));

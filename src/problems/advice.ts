@@ -10,7 +10,6 @@ import { type Advice, knownReports } from '../operator/index.ts';
 import {
   describePlace,
   formatTimestamp,
-  getOrInsert,
   handOverMs,
   levelSecrets,
   parseTimestamp,
@@ -71,8 +70,7 @@ function refusedAdvice({ refusedMachines }: ControlSources): readonly Advice[] {
 const setAsideCounts = new WeakMap<object, number>();
 
 function ownSetAside({ store, ownFingerprint }: ControlSources, payload: object): number {
-  return getOrInsert(
-    setAsideCounts,
+  return setAsideCounts.getOrInsertComputed(
     payload,
     () => store.setAside().filter(({ signed }) => signed.payload.leader_fp === ownFingerprint).length,
   );
@@ -86,7 +84,7 @@ function unreadableSecretsAdvice(
   payload: Payload,
   system: Pick<GroveSystem, 'unreadableSecrets'>,
 ): readonly Advice[] {
-  return getOrInsert(found, payload, () => {
+  return found.getOrInsertComputed(payload, () => {
     const places = system.unreadableSecrets(payload);
     if (places.length === 0) return [];
     const hasLevels = levelSecrets(payload).some(

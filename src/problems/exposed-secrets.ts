@@ -8,7 +8,6 @@ import {
   type Exposure,
   exposuresOf,
   fewOf,
-  getOrInsert,
   groupedBy,
   isSealed,
   isSetBefore,
@@ -201,7 +200,7 @@ function unchangedSince(sources: Sources, seq: number, compares: boolean) {
   return (key: string): boolean => {
     if (isOldIn(sources, key)) return true;
     const late = sources.awaited.get(nameInSecretKey(key))?.filter((one) => runsOld(key, one)) ?? [];
-    for (const { label } of late) getOrInsert(sources.lateLabels, key, () => new Set()).add(label);
+    for (const { label } of late) sources.lateLabels.getOrInsertComputed(key, () => new Set()).add(label);
     return late.length > 0;
   };
 }
@@ -213,7 +212,7 @@ function versionOf(payload: Payload): Version {
 function versionReader(store: GroveStore): Sources['versionAt'] {
   const versions = new Map<number, Version | null>();
   return (seq) =>
-    getOrInsert(versions, seq, () => {
+    versions.getOrInsertComputed(seq, () => {
       const stored = store.payloadAt(seq);
       return stored === null ? null : versionOf(payloadView(stored.signed.payload));
     });

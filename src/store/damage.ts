@@ -21,8 +21,7 @@ export function damageReport(warn: StoreLog | undefined): DamageReport {
   const found = new Map<string, Set<string>>();
 
   function note(table: string, key: string): void {
-    const keys = found.get(table) ?? new Set();
-    found.set(table, keys);
+    const keys = found.getOrInsertComputed(table, () => new Set());
     if (keys.has(key) || keys.size >= rowsMax) return;
     keys.add(key);
     warn?.('a damaged row is left out', { table, row: key });

@@ -39,8 +39,9 @@ export function paramsTable(connection: SqlConnection, table: 'grove_params' | '
     params: () => [...rows().values()].map((row) => ({ ...row })),
     param: (name) => rows().get(name),
     ofKind: (kind) => {
-      const found = byKind.get(kind) ?? [...rows().values()].filter((row) => row.kind === kind);
-      byKind.set(kind, found);
+      const found = byKind.getOrInsertComputed(kind, () =>
+        [...rows().values()].filter((row) => row.kind === kind),
+      );
       return found;
     },
     // g[impl store.version-seq]

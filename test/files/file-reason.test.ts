@@ -1,9 +1,9 @@
 /** What people read when a file cannot be opened. */
-import { mkdtempSync, openSync, rmSync } from 'node:fs';
+import { mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { fileReason, writeReason } from '../../src/files/index.ts';
+import { fileReason, isDiskFull, writeReason } from '../../src/files/index.ts';
 
 it.each([
   ['nowhere', 'r', 'there is no such file'],
@@ -30,4 +30,17 @@ it('a new file whose directory is missing is reported as a missing directory', (
   } catch (error) {
     expect(writeReason(error)).toBe('there is no such directory');
   }
+});
+
+it.runIf(process.platform === 'linux')('a full disk is still named when the closing fails too', () => {
+  const write = () => writeFileSync('/dev/full', 'text');
+  try {
+    using opened = new DisposableStack();
+    opened.defer(write);
+    write();
+  } catch (error) {
+    expect(error).toBeInstanceOf(SuppressedError);
+    expect([isDiskFull(error), fileReason(error)]).toEqual([true, 'the disk is full']);
+  }
+  expect.assertions(2);
 });

@@ -1,6 +1,6 @@
 /** Every way in refuses a Node that is too old, before it loads compiled code or writes a file. */
 import { spawnSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import { createPlace, deadlineMs } from './support.ts';
 
@@ -38,4 +38,10 @@ it.each([
   expect(stderr).toContain(`Grove needs Node.js 26.1 or newer, and this is ${version}`);
   expect(status).toBeGreaterThan(0);
   expect(readdirSync(cwd)).toEqual([]);
+});
+
+it('no bundle has `using`, at which an older Node would stop before the refusal', () => {
+  const bundles = globSync(`${built('').pathname}**/*.{js,cjs}`);
+  expect(bundles.length).toBeGreaterThan(20);
+  expect(bundles.filter((file) => /^\s*(await )?using \w+ =/m.test(readFileSync(file, 'utf8')))).toEqual([]);
 });

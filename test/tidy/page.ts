@@ -1,5 +1,6 @@
 /** The inspector's page keeps to its own content security: no style and no script but from files, no text taken for markup. */
-import { type Finding, isNode, lineAt, parse, pathsLike, type Tree, walk } from './tree.ts';
+import { posix } from 'node:path';
+import { codeFiles, type Finding, isNode, lineAt, parse, pathsLike, type Tree, walk } from './tree.ts';
 
 const pageFile = pathsLike('src/inspector/web/');
 const forbidden = new Set(['style', 'dangerouslySetInnerHTML']);
@@ -28,4 +29,20 @@ function attributesIn(path: string, text: string): readonly Finding[] {
     }
   });
   return findings;
+}
+
+/** `scripts/check-browser-types.mjs` finds all else that browsers lack. It cannot find these, because Node's types declare them. */
+export function checkBrowserDisposal(tree: Tree): readonly Finding[] {
+  const { include }: { include: string[] } = JSON.parse(tree.get('tsconfig.browser.json') ?? '');
+  return codeFiles(tree)
+    .filter(([path]) => include.some((pattern) => posix.matchesGlob(path, pattern)))
+    .flatMap(([path, text]) => {
+      const findings: Finding[] = [];
+      walk(parse(path, text), ({ type, kind, name, start }) => {
+        const word = type === 'VariableDeclaration' ? kind : type === 'Identifier' && name;
+        if (/^((await )?using|(Async)?DisposableStack)$/.test(String(word)))
+          findings.push(`${path}:${lineAt(text, start)} has ${word}, which browsers lack: use finally`);
+      });
+      return findings;
+    });
 }

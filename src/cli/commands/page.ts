@@ -31,27 +31,24 @@ async function page(context: CommandContext, { port = 0 }: PageOptions): Promise
   const { promise: ended, resolve: end } = Promise.withResolvers<Error | null>();
   if (io.signal?.aborted === true) return;
   io.signal?.addEventListener('abort', () => end(null), { once: true });
-  const connection = new PageConnection(context, end);
-  try {
-    await connection.client();
-    const { hostname, version } = await context.request('/server/status');
-    const { role, actor, user } = await context.request('/server/caller');
-    const { signInUrl: url, close } = await serve(context, connection, port);
-    output.result({ url, role });
-    output.line(url);
-    output.note(
-      `This is the page of ${safe(hostname)}, for ${safe(user ?? actor.display)} (role ${safe(role)}).`,
-    );
-    output.note('Keep the address private: it acts with your key. Ctrl-C ends the page.');
-    if (version !== packageVersion())
-      output.note(`The node runs Grove ${safe(version)}, and the page is that of ${packageVersion()}.`);
-    const failure = await ended;
-    if (failure !== null) await delay(lastWordsMs);
-    await close();
-    if (failure !== null) throw failure;
-  } finally {
-    connection.close();
-  }
+  using opened = new DisposableStack();
+  const connection = opened.adopt(new PageConnection(context, end), (one) => one.close());
+  await connection.client();
+  const { hostname, version } = await context.request('/server/status');
+  const { role, actor, user } = await context.request('/server/caller');
+  const { signInUrl: url, close } = await serve(context, connection, port);
+  output.result({ url, role });
+  output.line(url);
+  output.note(
+    `This is the page of ${safe(hostname)}, for ${safe(user ?? actor.display)} (role ${safe(role)}).`,
+  );
+  output.note('Keep the address private: it acts with your key. Ctrl-C ends the page.');
+  if (version !== packageVersion())
+    output.note(`The node runs Grove ${safe(version)}, and the page is that of ${packageVersion()}.`);
+  const failure = await ended;
+  if (failure !== null) await delay(lastWordsMs);
+  await close();
+  if (failure !== null) throw failure;
 }
 
 async function serve(context: CommandContext, connection: PageConnection, port: number) {

@@ -41,15 +41,13 @@ function listenerAt(setting: string, text = ''): readonly Listener[] {
 
 /** The system is asked by binding a free port: the list of interfaces lacks addresses that can be bound, such as 127.0.0.2. */
 async function isOwn({ family, ip }: Address): Promise<boolean> {
-  const socket = createSocket(family === 4 ? 'udp4' : 'udp6');
+  await using socket = createSocket(family === 4 ? 'udp4' : 'udp6');
   try {
     await once(socket.bind(0, ip), 'listening');
     return true;
   } catch (error) {
     if (isCode(error, 'EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EINVAL')) return false;
     throw error;
-  } finally {
-    socket.close();
   }
 }
 

@@ -159,11 +159,9 @@ async function askAt(address: string, options: AskOptions): Promise<Answered> {
   const { endpoint, token } = options;
   const fingerprint = token.invite.leader_fp;
   const client = await connectOver({ endpoint, address, fingerprint, alpn: enrolmentAlpn });
-  try {
-    return { answer: await client.request(enrolMethod, paramsOf(options)), fingerprint };
-  } finally {
-    client.close();
-  }
+  using opened = new DisposableStack();
+  opened.defer(() => client.close());
+  return { answer: await client.request(enrolMethod, paramsOf(options)), fingerprint };
 }
 
 // g[impl enrolment.sealed] g[impl enrolment.any-hub]
@@ -176,17 +174,15 @@ async function askThrough(address: string, options: AskOptions): Promise<Answere
   const { leader_key: leaderKey } = token.invite;
   if (signer === undefined || leaderKey === null) return null;
   const client = await connectOver({ endpoint, address, fingerprint: null, alpn: passingAlpn });
-  try {
-    const sealed = sealEnrolment(JSON.stringify(paramsOf(options)), signer, leaderKey, randomBytes(32));
-    const passed = await client.request(enrolMethod, { sealed });
-    if (!passed.ok) throw notPassedOn(address, printable(passed.reason.message, memberWordsMax));
-    const signed = signedSchema.safeParse(passed.value);
-    if (!signed.success || !isAnswerTo(signed.data, sealed, leaderKey, signer))
-      throw new OperatorError('bad_answer', `${address} returned an answer that the leader did not sign`);
-    return { answer: parseAnswer(utf8Bytes(signed.data.answer)), fingerprint: client.fingerprint };
-  } finally {
-    client.close();
-  }
+  using opened = new DisposableStack();
+  opened.defer(() => client.close());
+  const sealed = sealEnrolment(JSON.stringify(paramsOf(options)), signer, leaderKey, randomBytes(32));
+  const passed = await client.request(enrolMethod, { sealed });
+  if (!passed.ok) throw notPassedOn(address, printable(passed.reason.message, memberWordsMax));
+  const signed = signedSchema.safeParse(passed.value);
+  if (!signed.success || !isAnswerTo(signed.data, sealed, leaderKey, signer))
+    throw new OperatorError('bad_answer', `${address} returned an answer that the leader did not sign`);
+  return { answer: parseAnswer(utf8Bytes(signed.data.answer)), fingerprint: client.fingerprint };
 }
 
 function paramsOf({ token, host, machineId }: AskOptions): { readonly [key: string]: Json } {

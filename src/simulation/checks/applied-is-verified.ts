@@ -6,7 +6,6 @@
 import { createVerifier } from '../../keys/index.ts';
 import {
   canonicalBytes,
-  getOrInsert,
   memoized,
   signatureDomains,
   signedBytes,
@@ -24,7 +23,7 @@ export function appliedIsVerified(): Check {
 
   function judge(world: World, current: { payload: object; signature: string; leader_key: string | null }) {
     const leaderKey = current.leader_key;
-    return getOrInsert(verdictsOn(current.payload), `${current.signature} ${leaderKey}`, () => {
+    return verdictsOn(current.payload).getOrInsertComputed(`${current.signature} ${leaderKey}`, () => {
       const bytes = signedBytes(signatureDomains.payload, canonicalBytes(current.payload as never));
       if (leaderKey === null || !mayLead(world, current.payload, leaderKey))
         return `holds a payload under the key ${leaderKey}`;

@@ -1,5 +1,5 @@
 /** Which apps come before an app, and how far they are with their own changes. It only reads the store. */
-import { getOrInsert, paramOfApp } from '../../../protocol/index.ts';
+import { paramOfApp } from '../../../protocol/index.ts';
 import type { AppRow, AppStore } from '../../ports.ts';
 import { type AppDefinition, isAtRest, isUnderWay, leadsBack, putBackIn } from '../rules/index.ts';
 
@@ -15,7 +15,8 @@ export function earlierApps(apps: AppStore, { name, after = [] }: AppDefinition)
   const names: string[] = [];
   const visit = (app: string) => {
     if (afters.has(app)) return;
-    for (const next of getOrInsert(afters, app, () => wantedDefinition(apps, app)?.after ?? [])) visit(next);
+    for (const next of afters.getOrInsertComputed(app, () => wantedDefinition(apps, app)?.after ?? []))
+      visit(next);
     names.unshift(app);
   };
   after.forEach(visit);

@@ -164,15 +164,13 @@ export class KeptFiles {
 
 async function writePrivately(path: string, fill: (file: FileHandle) => Promise<void>): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  const file = await open(path, 'w', 0o600);
+  await using file = await open(path, 'w', 0o600);
   try {
     await fill(file);
     await file.sync();
   } catch (error) {
     await rm(path, { force: true });
     throw error;
-  } finally {
-    await file.close();
   }
 }
 

@@ -11,7 +11,6 @@ import {
   detailsOf,
   detailsWithWatched,
   fewOf,
-  getOrInsert,
   likenessIn,
   listsName,
   memoized,
@@ -57,8 +56,8 @@ export function concerns(
       return own.includes(name) || parts.system.reporter.watched.has(name);
     if (report === undefined) return null;
     const { follows, hasAllFollows } = detailsWithWatched(report);
-    const byName = getOrInsert(found, follows, () => new Map());
-    const isListed = getOrInsert(byName, name, () => listsName(follows, name));
+    const byName = found.getOrInsertComputed(follows, () => new Map());
+    const isListed = byName.getOrInsertComputed(name, () => listsName(follows, name));
     return isListed || (hasAllFollows ? false : null);
   });
   return hasApps ? counts : counts.filter(({ following }) => following > 0);
@@ -181,7 +180,7 @@ function missingElsewhere(parts: DeployView): readonly Problem[] {
       if (code !== 'param-missing') continue;
       // A member that is off has not seen that the param was set meanwhile.
       for (const name of params.filter((missed) => !hasValue(fingerprint, missed)))
-        followers.set(name, (followers.get(name) ?? new Set()).add(fingerprint));
+        followers.getOrInsert(name, new Set()).add(fingerprint);
     }
   }
   if (followers.size === 0) return [];
@@ -205,7 +204,7 @@ function valueLookup(payload: Payload): (fingerprint: string, name: string) => b
   return (fingerprint, name) => {
     likenessOf ??= likenessIn(payload);
     const namesOf = () => new Set(valuesOf(payload, fingerprint).map((value) => value.name));
-    return getOrInsert(known, likenessOf(fingerprint), namesOf).has(name);
+    return known.getOrInsertComputed(likenessOf(fingerprint), namesOf).has(name);
   };
 }
 

@@ -5,7 +5,6 @@ import { type Turns, turnsOn } from '../../../operator/turns.ts';
 import {
   detailsOf,
   formatTimestamp,
-  getOrInsert,
   isInTrouble,
   listedAppsOf,
   nextSteps,
@@ -146,10 +145,9 @@ export async function readFleet(
     if (member.verdict.state === 'invited') continue;
     const { apps, gap } = appsOf(member, payload);
     const meant = apps.filter(({ app }) => name === undefined || app === name);
-    for (const app of meant) getOrInsert(byName, app.app, () => []).push(app);
+    for (const app of meant) byName.getOrInsert(app.app, []).push(app);
     const cause = gap ?? (meant.length === 0 ? 'without' : null);
-    if (cause !== null)
-      getOrInsert(byGap, cause, () => []).push({ fingerprint: member.fp, label: member.label });
+    if (cause !== null) byGap.getOrInsert(cause, []).push({ fingerprint: member.fp, label: member.label });
     if (turns.isOver()) await turns.pause();
   }
 
@@ -235,7 +233,7 @@ function appShower(
   const known = new Map<JudgedMember, ReturnType<typeof causesWithWayBack>>();
   const findsRollback = rollbackFinder(parts);
   return (app: CountedApp, running: Running): MemberApp => {
-    const causes = getOrInsert(known, app.member, (member) =>
+    const causes = known.getOrInsertComputed(app.member, (member) =>
       causesWithWayBack(member, wanted, { members, effectOf }),
     );
     const { reporter } = parts.system;

@@ -11,7 +11,6 @@ import {
   changedNames,
   differenceOf,
   diffPayloads,
-  getOrInsert,
   groupedBy,
   groupsOf,
   isSealed,
@@ -111,7 +110,7 @@ export function effectReader(store: DeployStore): EffectOf {
     return comparison;
   }
 
-  return Object.assign((seq: number) => getOrInsert(effects, seq, effectAt), {
+  return Object.assign((seq: number) => effects.getOrInsertComputed(seq, effectAt), {
     previousSeq: previousSeqs(store),
   });
 }

@@ -1,7 +1,6 @@
 /** Answers `grove mappings`: whether the value of each followed param has reached its app. */
 
 import type { Sources } from '../../../operator/own-values.ts';
-import { getOrInsert } from '../../../protocol/index.ts';
 import { type AppStatus, appStatus, storedSigns } from '../../apps/rules/index.ts';
 import type { AppRow, DeployStore, MappingRow, OperationKind } from '../../ports.ts';
 import type { MappingState, MappingView } from '../contract/app-results.ts';
@@ -10,7 +9,9 @@ export function mappingViews(apps: DeployStore['apps'], sources: Sources): reado
   const known = new Map<string, MappedApp | null>();
   const running = apps.running();
   return apps.mappings().map((mapping) => {
-    const mappedApp = getOrInsert(known, mapping.app, (name) => mappedAppOf(apps, name, running.get(name)));
+    const mappedApp = known.getOrInsertComputed(mapping.app, (name) =>
+      mappedAppOf(apps, name, running.get(name)),
+    );
     const { app, appParam, groveParam, appliedSeq } = mapping;
     const names = { app, app_param: appParam, grove_param: groveParam, applied_seq: appliedSeq };
     return { ...names, ...stateOfMapping(mapping, mappedApp), ...sources.get(groveParam) };

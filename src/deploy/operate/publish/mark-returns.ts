@@ -13,7 +13,6 @@ import {
   arrivingApps,
   assignedApps,
   definitionIn,
-  getOrInsert,
   leftFor,
   paramOfApp,
   shortDigest,
@@ -55,7 +54,7 @@ function movesBetween(before: Payload, after: Payload): Iterable<Move> {
     for (const [param, value] of arrivingApps(before, after, fp)) {
       const [app, to] = [appOfParam(param), definitionIn(after, value)?.digest];
       if (app === null || to === undefined) continue;
-      getOrInsert(moves, to, () => ({ app, to, members: [] })).members.push(fp);
+      moves.getOrInsertComputed(to, () => ({ app, to, members: [] })).members.push(fp);
     }
   return moves.values();
 }

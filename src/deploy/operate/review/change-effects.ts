@@ -3,7 +3,6 @@
 import {
   changedNames,
   fewOf,
-  getOrInsert,
   groupsOf,
   isSealed,
   likenessIn,
@@ -59,8 +58,10 @@ export function regroupedNotes({ node, before, after, changes }: Review): readon
   const labelsByText = new Map<string, string[]>();
   for (const { fp, label } of after.members.filter(({ fp }) => listed.has(fp))) {
     const likeness = `${likenessBefore(fp)} ${likenessAfter(fp)}`;
-    const text = getOrInsert(textsByLikeness, likeness, () => changedValuesText(node, before, after, fp));
-    if (text !== '') getOrInsert(labelsByText, text, () => []).push(label);
+    const text = textsByLikeness.getOrInsertComputed(likeness, () =>
+      changedValuesText(node, before, after, fp),
+    );
+    if (text !== '') labelsByText.getOrInsert(text, []).push(label);
   }
   const notes = [...labelsByText].map(
     ([text, labels]) => `For ${someOf(labels.sort(naturalOrder))}: ${text}.`,

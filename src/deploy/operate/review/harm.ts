@@ -8,7 +8,6 @@ import {
   arrivingApps,
   assignedApps,
   byPlace,
-  getOrInsert,
   guarded,
   isSealed,
   mayGetOtherApps,
@@ -96,7 +95,8 @@ export function lostValues(review: Review): Objections {
       return (is === undefined ? isReported : needsText) || has.some((one) => one.required && isLacking(one));
     };
     const members = after.members.filter(({ fp }) => fingerprints?.has(fp) ?? true);
-    for (const { label } of members.filter(requires)) getOrInsert(losers, name, () => new Set()).add(label);
+    for (const { label } of members.filter(requires))
+      losers.getOrInsertComputed(name, () => new Set()).add(label);
   }
   return [...losers].map(([name, labels]) =>
     guarded('required-value', { name, by: `an app on ${someOf([...labels])}` }),
@@ -109,7 +109,7 @@ function possibleLosses({ before, next: after, changes }: Review) {
   const moved = new Map<string, Set<string>>();
   for (const change of changes) {
     if ('group' in change && 'fingerprint' in change)
-      getOrInsert(moved, change.group, () => new Set()).add(change.fingerprint);
+      moved.getOrInsertComputed(change.group, () => new Set()).add(change.fingerprint);
     else if ('name' in change && (change.change !== 'param-set' || change.new_value === ''))
       losses.push({ name: change.name, fingerprints: change.member && new Set([change.member.fingerprint]) });
   }
@@ -138,7 +138,7 @@ function refuseUntrusted(review: Review): Objections {
     for (const [name, value] of arriving) {
       // A list of signers in the same version may name the key.
       if (name !== appSignersName && arriving.has(appSignersName)) continue;
-      getOrInsert(getting, value, () => ({ name, members: [] })).members.push(member);
+      getting.getOrInsertComputed(value, () => ({ name, members: [] })).members.push(member);
     }
   }
   return [...getting].map(([value, { name, members }]) => {
@@ -163,7 +163,7 @@ export function endedApps(review: Review): Objections {
     const kept = readableValues(later, fp);
     for (const name of assignedApps(before, fp).keys()) {
       const given = kept.has(name) ? undefined : readableValues(earlier, fp).get(name);
-      if (given && staying.has(placeKey(given))) ended.set(name, [...(ended.get(name) ?? []), label]);
+      if (given && staying.has(placeKey(given))) ended.getOrInsert(name, []).push(label);
     }
   }
   return [...ended].map(([name, labels]) =>

@@ -8,7 +8,6 @@ import {
   assignedApps,
   byPlace,
   ctlStep,
-  getOrInsert,
   guarded,
   historyVersionsMax,
   inPlaceOrder,
@@ -151,7 +150,7 @@ function definitionSteps(before: Payload, after: Payload) {
   for (const { fp, label } of mayGetOtherApps(before, after)) {
     const former = formers.get(fp) ?? formers.get(label);
     if (former !== undefined)
-      getOrInsert(alike, assignedApps(before, former), () => new Set()).add(assignedApps(after, fp));
+      alike.getOrInsertComputed(assignedApps(before, former), () => new Set()).add(assignedApps(after, fp));
   }
   return [...alike].flatMap(([held, later]) =>
     [...later]

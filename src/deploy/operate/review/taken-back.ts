@@ -14,7 +14,6 @@ import {
   definitionIn,
   describePlaces,
   differsAt,
-  getOrInsert,
   groupedBy,
   guarded,
   headingValue,
@@ -97,7 +96,7 @@ function comparing({ node, before, after, edit, secretValues }: Review): (one: T
     }
     const secret = given.get(placeKey(one));
     if (secret === undefined) return 'other';
-    const version = getOrInsert(versions, seq, () => wantedVersion(node, seq));
+    const version = versions.getOrInsertComputed(seq, () => wantedVersion(node, seq));
     if (!version.ok) return 'unknown';
     const earlier = headingValue(version.value, placeIn(version.value, before, one));
     const text = textOf(version.value, earlier);
@@ -171,10 +170,11 @@ async function returningReleases(review: Review) {
       const held = valuesOf(before, fp).find((one) => one.name === name);
       if (held === undefined || tried.has(value)) continue;
       const digest = definitionIn(after, value)?.digest ?? '';
-      const title = await getOrInsert(verdicts, `${placeKey(held)} ${digest}`, () =>
+      const title = await verdicts.getOrInsertComputed(`${placeKey(held)} ${digest}`, () =>
         titleIfTakenBack(node, current, held, digest),
       );
-      if (title !== null) getOrInsert(returning, title, () => ({ name, labels: [] })).labels.push(label);
+      if (title !== null)
+        returning.getOrInsertComputed(title, () => ({ name, labels: [] })).labels.push(label);
     }
   return [...returning].map(([title, { name, labels }]) => ({ name, title, labels: someOf(labels) }));
 }

@@ -9,7 +9,6 @@ import {
   assignedApps,
   ctlStep,
   definitionIn,
-  getOrInsert,
   groupedBy,
   guarded,
   listedApp,
@@ -56,7 +55,7 @@ export function waitingReleases(review: Review): Objections {
     return stored && payloadView(stored.signed.payload);
   };
   const effectOf = effectReader(node.store);
-  const versions = { effectOf, payloadAt: (seq: number) => getOrInsert(payloads, seq, read) };
+  const versions = { effectOf, payloadAt: (seq: number) => payloads.getOrInsertComputed(seq, read) };
   const members = verdictsOf(node.system, node.clock)?.members ?? [];
   const found = members.flatMap((member) =>
     orderOn(member.fp).flatMap(({ app, later }) => {
