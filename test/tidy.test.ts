@@ -1,6 +1,6 @@
 /** The project's own rules, held against its files. Each check is also shown a defect, because one that cannot fail proves nothing. */
 import { createHash } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { checkCircles } from './tidy/circles.ts';
 import {
@@ -32,7 +32,7 @@ import { checkWatchers } from './tidy/watchers.ts';
 import { checkCommentWords, checkWords } from './tidy/words.ts';
 import { checkRawTimers, checkXState } from './tidy/xstate.ts';
 
-const project = readTree(fileURLToPath(new URL('..', import.meta.url)));
+const project = readTree(join(import.meta.dirname, '..'));
 
 afterAll(forgetParsed);
 
