@@ -24,7 +24,9 @@ export function appliedValues(
   { set, unset }: { readonly set?: readonly GivenValue[]; readonly unset?: readonly (string | GivenValue)[] },
   { left_out = [] }: Pick<Published, 'left_out'>,
 ): readonly AskedValue[] {
-  return [...(set ?? []), ...(unset ?? [])]
+  // A program's params are not checked, and a Map has a `set` too.
+  return [set, unset]
+    .flatMap((list): readonly (string | GivenValue)[] => (Array.isArray(list) ? list : []))
     .map((one) => askedValue(typeof one === 'string' ? { name: one } : one))
     .filter(({ name, on }) => !left_out.some((one) => one.name === name && one.group === on));
 }

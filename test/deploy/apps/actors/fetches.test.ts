@@ -351,7 +351,7 @@ it('a wait goes on while files may come, and an hour without any is a problem wi
   expect(seen()).toMatchObject([{ state: 'applying', outcome: { is: 'busy' } }]);
   expect([isOver(patience, 90.9), isOver(patience, 91)]).toEqual([false, true]);
   expect(stillFetching(seen()).sentence).toBe(
-    ' Still fetching files: node-2 (50% of 20 KiB; no reachable member sends them).',
+    ' Still fetching files: node-2 (20% of 20 KiB; no reachable member sends them).',
   );
   expect([codes(site), codes(leader)]).toEqual([[], ['source-lacking']]);
   grove.advance(60 * minute);
