@@ -271,7 +271,7 @@ export function settleRefusedPublish(context: SupervisorContext, event: PublishR
   const size =
     typeof current_bytes === 'number' && typeof cap_bytes === 'number' ? { current_bytes, cap_bytes } : {};
   const answer = settle(requestId, { ok: false, reason: refusal });
-  // A change that goes back to its review has not been rejected.
+  // Emit no rejection for a change that only needs a new review: the caller submits it again.
   if (refusal.details?.needs_review === true)
     return { changes: answered(context, requestId), effects: [answer] };
   return {

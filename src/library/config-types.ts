@@ -38,7 +38,7 @@ type TextNeeded<Names extends PropertyKey> = [Names] extends [never]
   ? unknown
   : { readonly [Name in Names]: 'a value is a text, so its schema must take one' };
 
-/** Of each side of a union. A field that must be absent on its side takes nothing, and is no mistake. */
+/** The keys whose schema accepts no text, in every branch of a union. A key that must be absent in its branch is not counted. */
 type KeysWithoutText<Input> = Input extends object
   ? keyof { [Name in keyof Input as TakesText<Input[Name]> extends true ? never : Name]: unknown }
   : never;

@@ -17,7 +17,7 @@ export function acceptFor(method: string): 'gzip' | undefined {
   return listingMethods.includes(method) || bulkMethods.includes(method) ? 'gzip' : undefined;
 }
 
-/** Only for a node that has said that it reads gzip. */
+/** Compresses a large request. Call this only if the node has announced that it reads gzip. */
 export function packRequest(method: string, text: Uint8Array): Uint8Array {
   return bulkMethods.includes(method) && text.length > plainBytesMax ? gzipSync(text, bulkCoder) : text;
 }

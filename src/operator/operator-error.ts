@@ -34,7 +34,7 @@ export class OperatorError extends Error {
   }
 }
 
-/** Gives up waiting for `work` at the signal, with this failure. After the signal, `work` does not begin. */
+/** Gives up waiting for `work` at the signal, with this failure. If the signal has already aborted, `work` is not called. */
 export async function unlessAborted<Value>(
   signal: AbortSignal | undefined,
   failure: 'unreachable' | 'lost',

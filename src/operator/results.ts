@@ -118,7 +118,7 @@ export interface AfterRemoval {
   readonly made_recovery_key?: true;
 }
 
-/** What a key has made, and what still works of it. It includes what the listed keys have made in turn. */
+/** The keys and tokens that an operator key has created, directly or through the listed keys. */
 export interface KeyLegacy {
   readonly keys: readonly {
     readonly fingerprint: string;
@@ -136,7 +136,7 @@ export interface KeyLegacy {
 export interface KeyRevoked {
   /** With `cascade`: what has ended with the key. */
   readonly ended?: KeyLegacy;
-  /** What still works. A note says how to end it. */
+  /** The keys and tokens that still work. A note says how to revoke them. */
   readonly left?: KeyLegacy;
   readonly notes?: readonly string[];
 }
@@ -248,7 +248,7 @@ export type RefusedMachine = {
     | 'grove-full';
   /** The id of the token that it showed. Null: it has proved nothing but its key, and may be anybody's. */
   readonly token: string | null;
-  /** The groups that this token would have put it into. */
+  /** The groups that the machine would have joined with this token. */
   readonly groups: readonly string[];
   /** What the machine calls itself; null with `gate-shut`. */
   readonly host: string | null;

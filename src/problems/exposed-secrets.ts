@@ -27,7 +27,7 @@ const namedRemovalsMax = 8;
 
 const lateLabelsMax = 5;
 
-/** The advice is the same until the next payload, or until an app takes a secret. */
+/** A cache of the advice. It goes stale with the next payload, or when an app takes a new secret. */
 const found = new WeakMap<Payload, { readonly awaited: string; readonly advice: readonly Advice[] }>();
 
 /** The value of a secret in a payload; null when this node cannot open it. */

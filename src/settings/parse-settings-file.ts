@@ -16,7 +16,7 @@ interface ParseOptions {
   readonly flatten?: boolean | undefined;
   /** The version in force, whose lists of records `flatten` leaves whole. */
   readonly payload?: Payload | undefined;
-  /** That of the command which reads a .env file. A text that is sent to the leader has none. */
+  /** The environment of the command that reads a .env file. Absent when the leader parses a text that was sent to it. */
   readonly environment?: Environment;
   /** The text of the table that the file names, or why there is none. Absent: such a file is refused. */
   readonly readTable?: (path: string) => Result<string, string>;

@@ -26,7 +26,7 @@ export interface OutgoingObject extends ObjectRef {
   readonly bytes: Buffer;
   readonly offset: number;
   readonly packed?: PackedForm;
-  /** Of a batch, which has the hash of its first object. */
+  /** The number of objects, if this is a batch. `sha256` is then the hash of the first object. */
   readonly parts?: number;
 }
 
@@ -83,7 +83,7 @@ export class UploadPacker {
     return this.#pack({ sha256, size: bytes.length, offset, bytes, parts: batch.length }, begun);
   }
 
-  /** A batch that the leader has begun goes on as it is. */
+  /** A batch that the leader has partly received keeps its objects, so that the upload can resume. */
   #batchFrom(first: LackingObject, due: ReadonlyMap<string, LackingObject>, batchBytes: number) {
     const index = this.#indexes.get(first.sha256) ?? 0;
     if (first.batch !== undefined) return namedBatch(this.#objects, index, first.batch.parts);

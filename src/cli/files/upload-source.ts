@@ -17,7 +17,7 @@ const lanes = 4;
 const requestBytesMin = 2_048;
 /** Larger requests outlive the young generation of the heap, and pile up until a full collection. */
 const requestBytesMax = 65_536;
-/** A batch is at most so many requests long before it is packed, so it shrinks with them on a thin line. */
+/** The largest unpacked size of a batch, counted in requests, so that batches shrink with the requests on a slow line. */
 const batchRequestsMax = 16;
 const quickMs = 1_500;
 const slowMs = 3_000;

@@ -15,7 +15,7 @@ export type EventLine = ((SubscribedEvent & Stamped) | Gap) & {
   readonly [field: string]: Json;
 };
 
-/** Resolves when the connection is closed, and rejects if the stream does not begin. A later error also goes to the reader. */
+/** Resolves when the connection is closed, and rejects if the stream does not begin. An error after `begin` is also thrown to the reader of the events. */
 export async function streamEvents(
   dial: Dial,
   since: string | null,

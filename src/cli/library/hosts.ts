@@ -55,7 +55,7 @@ export function routeOf(target: ClientTarget | ClientHosts): Route {
   }
   const hosts = hostsOf(target as ClientHosts);
   const [first] = hosts;
-  /** It is asked first, so that a host that is off delays only one request. */
+  /** The host that the last search chose. It is asked first, so that a host that is off delays only one request. */
   let chosen = first;
   let finding: Promise<Found> | null = null;
   const find = () => {
@@ -80,10 +80,10 @@ export function routeOf(target: ClientTarget | ClientHosts): Route {
       if (isAboutOneNode(method)) return first.line.request(...asked);
       const listed = (named: unknown) => hosts.find(({ fingerprint }) => fingerprint === named);
       const { host, leader } = await unlessAborted(signal, 'unreachable', find);
-      // A member would say that there are no tokens.
+      // Only the leader knows the tokens: a member would answer with an empty list.
       const asking = (method === '/grove/token/list' && listed(leader)) || host;
       const answer = await asking.line.request(...asked);
-      // A refusal or a read has changed nothing, so the leader may be asked. Only once, because two nodes may name each other.
+      // A refusal or a read has changed nothing, so it is safe to repeat on the leader. Redirect only once: two nodes may name each other as leader.
       const named = listed(
         answer.ok ? leaderMissedBy(method, answer.value) : answer.reason.details?.leader_fp,
       );
@@ -135,7 +135,7 @@ async function findLeader(hosts: readonly Host[]): Promise<Found> {
     }
   }
   if (found !== undefined) return found;
-  // A host that refuses the key or has another one says more than those that are off. The program's own request was not sent.
+  // Prefer the error of a refused key or a changed host key, which is more useful than "unreachable". The program's own request was not sent.
   const telling = errors.find(({ failure }) => !['unreachable', 'lost', 'bad_answer'].includes(failure));
   throw telling ?? new OperatorError('unreachable', errors.map(({ message }) => message).join('; '));
 }

@@ -21,7 +21,7 @@ interface Line {
 const idleMs = 1_000;
 /** A third of the silence after which a node ends a connection. */
 const aliveMsMax = 10_000;
-/** Further requests wait their turn. A node takes 64 at once, and other operators need some of those. */
+/** Further requests wait their turn. A node serves 64 requests at once, and other operators need some of those slots. */
 const requestsMax = 48;
 
 export class SharedLine {
@@ -60,7 +60,7 @@ export class SharedLine {
     this.#current = null;
   }
 
-  /** Call it when no request is under way. */
+  /** Closes all connections. The caller must wait for running requests first. */
   async close(): Promise<void> {
     for (const line of this.#lines) this.#hangUp(line);
     await Promise.all(this.#closing);
@@ -74,7 +74,7 @@ export class SharedLine {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.add(resolve);
     await unlessAborted(signal, 'unreachable', () => promise).catch((error: unknown) => {
-      // The turn may have come together with the signal.
+      // If the request got its turn just as it was aborted, pass the turn on.
       if (!this.#waiting.delete(resolve)) this.#endTurn();
       throw error;
     });
@@ -128,7 +128,7 @@ export class SharedLine {
     if (this.#current === line) this.renew();
     clearTimeout(line.idle);
     if (!this.#lines.delete(line)) return;
-    // The requests of a dial that has failed have told why.
+    // Ignore a failed dial here: the requests that waited for it have reported its error.
     const closing = Promise.allSettled([line.client.then(({ dispose }) => dispose())]);
     this.#closing.add(closing);
     void closing.then(() => this.#closing.delete(closing));

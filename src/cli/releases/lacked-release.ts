@@ -28,7 +28,7 @@ export function lackOf(
   if (file === undefined || answers.includes(true)) return null;
   const isAbsent = answers.includes(false);
   if (!isAbsent && !isBehind && !(needsProof && isShownByGit(context, file, release.message))) return null;
-  // An older run of the job that ends after a newer one is still stopped.
+  // A job may replace its own release, unless that release is ahead of HEAD: a slow, older run must not undo a newer run.
   if (isOwnJobs && !isAheadOfHead(context, file, release.message)) return null;
   if (isAbsent) return 'absent';
   return isBehind ? 'newer' : 'unshown';

@@ -73,7 +73,7 @@ export async function noteProgramError(
   return told;
 }
 
-/** What the program printed on the first member of each failure. It may be the only place that says what to do. */
+/** What the program printed on the first member of each failure. That output may be the only hint at how to mend the failure. */
 export async function programErrors(context: CommandContext, { brief, is_complete }: RolloutAnswer) {
   const errors = new Map<SharedFailure, string>();
   // Only the leader can read the outputs.

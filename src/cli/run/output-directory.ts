@@ -31,7 +31,7 @@ export function withOutputDirectory(
   return removedAfter(hidden, () => work((label) => openFile(directory, hidden, fileNameOf(label))));
 }
 
-/** A label may be any text, such as `..` or `north/7`. */
+/** Escapes labels such as `..` or `north/7`, which would name a path outside the directory or below it. */
 function fileNameOf(label: string): string {
   return /^\.\.?$/.test(label) ? label.replaceAll('.', '%2E') : label.replaceAll('/', '%2F');
 }

@@ -12,10 +12,10 @@ import type { FileRecord, Json, Payload, TakenBack, VersionId } from '../types.t
 import { mostTelling, seatedMember, seatOf } from './file-record.ts';
 import { isFingerprint, isName } from './names.ts';
 
-/** Of the entries that were taken back, and of the machines in tokens' groups. The former then take about 12 KB, and the latter 4 KB. */
+/** The copy holds at most this many taken-back entries, and as many machines in tokens' groups. The former then take about 12 KB, and the latter 4 KB. */
 const copiedMax = 256;
 
-/** Earlier releases keep an `after` with this placeholder whole, because they take it for a version. */
+/** Carries the copy in a payload that has no `after`. Earlier releases take this placeholder for a version, and so keep `after` intact. */
 const noBaseWithCopy: VersionId = { hash: 'd'.repeat(64), seq: integerMax };
 
 // g[impl taken-back.copy]
@@ -34,7 +34,7 @@ export function withCopyApart<Read extends Pick<Payload, 'after'>>(read: Read) {
 }
 
 /**
- * The copy for the version `next`. It is left out while it would be of no use: the grove has never had a file, and no other node may
+ * The copy for the version `next`. It is omitted as long as no leader could need it: the grove has never had a file, and no other node may
  * lead. Once it is there, it stays even when it is empty, so that a former leader learns that its own record is outdated.
  */
 export function copyOf(record: FileRecord, current: Payload, next: Payload): Json | undefined {

@@ -5,11 +5,11 @@ import { type AppDefinition, isAtRest, isUnderWay, leadsBack, putBackIn } from '
 
 export interface EarlierApps {
   readonly earlier: readonly string[];
-  /** Whether one of them keeps the order with another one. */
+  /** Whether the earlier app `app` itself waits for `other`. Apps in a cycle do not wait for each other. */
   waitsItself(app: string, other: string): boolean;
 }
 
-/** The apps that come before this one, the latest first and without those of a circle. */
+/** The apps that this app reaches through `after`, the last in the order first. Apps that form a cycle with it are left out. */
 export function earlierApps(apps: AppStore, { name, after = [] }: AppDefinition): EarlierApps {
   const afters = new Map([[name, after]]);
   const names: string[] = [];

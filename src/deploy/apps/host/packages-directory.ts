@@ -1,4 +1,4 @@
-/** For each app, the packages as they were before its change. */
+/** Stores one file for each app, with the state of the system packages before the app's change. */
 import { join } from 'node:path';
 import type { PackageNote, PackageNotes } from '../../ports.ts';
 import { failedFile } from './action-failure.ts';

@@ -203,7 +203,7 @@ export class Uploads implements SourceUploads {
   }
 }
 
-/** An object is the same in every source. A batch is not, because other objects may follow its first. */
+/** A batch's key includes the source, because in another source different objects may follow the same first object. */
 function keyOf({ source }: Holding, sha256: string, isBatch: boolean): string {
   return isBatch ? `${source.sha256} ${sha256}` : sha256;
 }

@@ -33,7 +33,7 @@ export interface UploadPiece {
   readonly bytes: Uint8Array;
   /** `offset` and `bytes` then belong to this form. */
   readonly packed?: PackedForm | undefined;
-  /** The object is the first of a batch with so many objects. */
+  /** The number of objects in the batch that begins with this object. Absent for a single object. */
   readonly parts?: number | undefined;
 }
 

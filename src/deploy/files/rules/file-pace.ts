@@ -81,7 +81,7 @@ const ratePeriodMs = 5_000;
 // g[impl transfer.thin-batches]
 /**
  * Nothing of a batch is stored before all of it has arrived, and a restart loses the rest. So a batch should take only `batchMs`. A fetch
- * begins with full batches, because a few slices do not tell a line's rate, and gives them up if they turn out too long.
+ * begins with full batches, because a few slices do not tell a line's rate, and abandons a batch that turns out to take too long.
  */
 export class BatchPace {
   /** What `batchMs` bring at the rate of the last two periods, the latest last. One slow period may be a passing stall. */
@@ -105,7 +105,7 @@ export class BatchPace {
     return bytes;
   }
 
-  /** Whether to give up a batch of this length on the line. One that is well under way is finished. */
+  /** Whether to abandon a batch whose transfer of `lineBytes` would take too long. Never once a quarter of it has arrived. */
   isTooLong(lineBytes: number, arrivedBytes: number): boolean {
     return arrivedBytes < lineBytes / 4 && lineBytes > 2 * Math.max(batchBytesMin, this.#lineBytesMax);
   }

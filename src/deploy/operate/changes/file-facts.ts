@@ -29,7 +29,7 @@ export interface AppliedFile {
   readonly isTyped: boolean;
 }
 
-/** `isPublished`: the grove has the whole file by now. Only that shows that the file's secrets are not those that were taken back. */
+/** `isPublished`: the grove has the whole file by now. Only then is it certain that the file's secrets differ from the secrets that were taken back. */
 export function factsOf({ store }: DeployNode, file: AppliedFile, isPublished = false): FileFacts {
   const { request, current, edit } = file;
   const { takenBack, deployed } = fileRecordAt(store, current);
@@ -43,10 +43,10 @@ export function factsOf({ store }: DeployNode, file: AppliedFile, isPublished = 
   };
 }
 
-/** For a file that was applied, also if nothing differed. */
+/** Updates the file record after an apply, even after an apply that published nothing. */
 export function learnFrom(node: DeployNode, file: AppliedFile, now: Payload, isPublished: boolean): void {
   const record = fileRecordAt(node.store, now);
-  // What a person has taken back since is not known to this file.
+  // Keep the entries that a person took back after this file was compared with the grove: the file cannot have settled them.
   const later = new Set(record.takenBack.filter(({ seq }) => seq > file.current.seq).map(takenBackKey));
   const facts = factsOf(node, file, isPublished);
   const learned = withFileFacts(record, {
@@ -57,7 +57,7 @@ export function learnFrom(node: DeployNode, file: AppliedFile, now: Payload, isP
 }
 
 // g[impl taken-back.values]
-/** Whether the file has moved on from what was taken back. If that ever returns, it is a new decision. */
+/** Whether the file no longer has a state that was taken back. If a later file brings that state back, it does so on purpose. */
 function isGoneFrom({ request, current, edit, unset }: AppliedFile, isPublished: boolean) {
   const [plain, sealed] = [byPlace(edit.set ?? []), byPlace(edit.secrets ?? [])];
   const removed = byPlace([...(edit.unset ?? []), ...unset]);
@@ -66,7 +66,7 @@ function isGoneFrom({ request, current, edit, unset }: AppliedFile, isPublished:
     ...current,
     groups: editedGroups(current.groups, edit.groups ?? []),
   });
-  // Only a file that prunes is known to be the only one.
+  // A missing entry counts as gone only if the file prunes. Otherwise another params file may still have the entry.
   const isWhole = request.prune === true;
   return (one: TakenBack): boolean => {
     const { on = '', was } = one;

@@ -40,7 +40,7 @@ export interface AppParamView extends Partial<ValueSource> {
   readonly default_value: string | null;
   readonly description: string;
   readonly secret: boolean;
-  /** Only while the app runs with another value than `value`, as after an undo. Null for none, and for a secret. */
+  /** Only while the app runs with another value than `value`, as after an undo. Null if it runs without a value, and for a secret. */
   readonly runs_with?: string | null;
   /** The value that the app should have, or the default when none is set. Null without either, and always null for a secret. */
   readonly value: string | null;

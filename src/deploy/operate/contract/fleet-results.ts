@@ -60,7 +60,7 @@ export interface RunningRelease extends SignedDefinition {
   readonly members_count: number;
   /** The first three labels. */
   readonly members: readonly string[];
-  /** The release is set for each of these members itself. */
+  /** Each of these members has the release as its own value. */
   readonly is_own?: true;
 }
 

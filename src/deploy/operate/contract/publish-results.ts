@@ -47,15 +47,15 @@ export interface ParamPublished extends Published, SecretReaders {
   readonly overridden?: number;
 }
 
-/** What the answers with one number have said beyond the changes of that version. */
+/** What the answers that named one version reported in addition to its changes. */
 export interface Answered extends Pick<Published, 'trial' | 'first_values_seq' | 'left_out'> {
   /** The values of a request that this version asks members to try again. */
   readonly values?: readonly AskedValue[];
-  /** The values of later requests that published nothing, and so got this number. `all`: they are too many to list, or unknown. */
+  /** The values of later requests that published nothing, and so were answered with this version. `all`: the values are too many to list, or unknown. */
   readonly repeated?: readonly AskedValue[] | 'all';
 }
 
-/** `on` is as the request has it: a group, a label or a fingerprint. */
+/** `on` is copied from the request: a group, a label or a fingerprint. */
 export type AskedValue = { readonly name: string; readonly on?: string };
 
 export interface AskedRetry extends RetriedMembers {
@@ -91,7 +91,7 @@ export interface Reverted extends Published {
   readonly secrets_changed: readonly SecretPlace[];
   /** The changed secrets that were put back, or unset because the earlier version lacks them. */
   readonly secrets_restored: readonly SecretPlace[];
-  /** Those that were asked for, and that this node cannot open. */
+  /** The requested secrets that this node cannot open. */
   readonly secrets_unreadable: readonly SecretPlace[];
 }
 

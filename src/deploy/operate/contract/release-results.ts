@@ -6,7 +6,7 @@ import type { Answered, Published } from './publish-results.ts';
 
 export interface ListedVersion extends HistoryEntry, Pick<AskedBy, 'user'> {
   readonly changes: readonly ListedChange[];
-  /** What else the answers with this number have said, for a wait. Only if the request asks for this one version, and the node knows them all. */
+  /** Details that a wait needs. Only if the request asks for this version alone, and the node knows every answer that named it. */
   readonly answered?: Answered;
 }
 

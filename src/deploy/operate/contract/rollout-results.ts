@@ -118,7 +118,7 @@ export interface Rollout {
   /** The newest version this node knows of; null outside a grove. */
   readonly seq: number | null;
   readonly published_at: string | null;
-  /** Every member that was heard at the publish runs the version, and one at least if any has joined. */
+  /** Every member that was heard at the publish runs the version. If any member has joined, at least one must run it. */
   readonly is_through: boolean;
   /** False on a member that is not the leader: the leader knows more. */
   readonly is_complete: boolean;

@@ -23,6 +23,6 @@ export interface MemberSigners {
 export interface GroveSigners {
   /** The list with the highest serial number that is published or reported; null when no list has one. */
   readonly newest: NewestSigners | null;
-  /** In the order of the states above. */
+  /** Sorted by `state`, with `differs` first. */
   readonly members: readonly MemberSigners[];
 }

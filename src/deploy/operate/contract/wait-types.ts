@@ -8,7 +8,7 @@ import type { WaitEnd, WaitState } from '../../rollouts/rules/wait-end.ts';
 export type RolloutAnswer = AnswerOf<'/grove/rollout'>;
 export type TrialAnswer = NonNullable<AnswerOf<'/grove/trial'>['trial']>;
 
-/** A wait has codes of its own, and passes on those of a request. */
+/** Why a wait has failed: one of its own codes, or the code of a request that failed during the wait. */
 type WaitCode =
   | 'not_followed'
   | 'no_verdict'

@@ -1,4 +1,4 @@
-/** The values that a request is about. One that publishes nothing is judged by them, so that repeating a failed request does not succeed. */
+/** The values that a request names. A request that publishes nothing is judged by these values, so that repeating a failed request does not succeed. */
 import { paramOfApp } from '../../../protocol/index.ts';
 import type { AskedValue, Published } from '../contract/publish-results.ts';
 import type { RolledBack } from '../contract/release-results.ts';

@@ -13,7 +13,7 @@ type Route = readonly JudgedMember[];
 const detoursMax = 24;
 
 // g[impl run.detour]
-/** `usual` ends with the member. Any of its hubs may be the silent one, so a detour may join it at any hop. */
+/** Other routes to the member at the end of `usual`. Any hub on `usual` may have gone silent, so a detour may rejoin that route at any hop. */
 export function detoursTo(
   node: DeployCall['node'],
   usual: Route,

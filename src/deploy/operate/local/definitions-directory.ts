@@ -85,7 +85,7 @@ export class DefinitionsDirectory {
   }
 
   /**
-   * In the order of their apps, and otherwise of their names. A file with a mistake leaves its app as it is. `directory` is null
+   * Applies the files in the order that `after` gives, and otherwise by name. A file with a mistake leaves its app as it is. `directory` is null
    * when the node has no `apps_dir`. Calls run one after the other.
    */
   apply(directory: string | null, node: DeployView): Promise<DefinitionsOutcome> {
@@ -134,7 +134,7 @@ export class DefinitionsDirectory {
     return { applied, refused: this.problems().map(({ message }) => message) };
   }
 
-  /** Pauses between the items when a turn is over, and ends early after `close`. */
+  /** Yields to the event loop between items after each `turnMsMax` of work, and ends early after `close`. */
   async *#paced<Item>(items: readonly Item[]): AsyncGenerator<Item> {
     let turnBeganMs = performance.now();
     for (const item of items) {

@@ -27,7 +27,7 @@ export interface MemberProgress extends Pick<MemberStatus, 'state' | 'since' | '
 export interface ListedMember extends NamedMember, Partial<MemberProgress>, Pick<MemberStatus, 'machine'> {
   /** Absent for a member without groups. */
   readonly groups?: readonly string[];
-  /** The member reports that it allows `run`. An older member does not say. */
+  /** The member reports that it allows `run`. Older releases do not report this. */
   readonly allows_run?: true;
 }
 

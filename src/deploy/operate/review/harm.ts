@@ -143,7 +143,7 @@ function refuseUntrusted(review: Review): Objections {
   }
   return [...getting].map(([value, { name, members }]) => {
     const read = readSignedApp(value);
-    // A machine without any key is still being set up, and takes its apps when it gets one.
+    // A machine that trusts no signing key is still being set up, and will accept its apps once it trusts a key.
     const isSetUp = way === 'history' || members.some(({ state }) => state !== 'none');
     return read.ok && isSetUp ? refuseSigner(name, read.value.signer, { ...known.value, members }) : null;
   });

@@ -137,7 +137,7 @@ export async function keptData(review: Review): Promise<readonly Verdict[]> {
   });
 }
 
-/** The steps from one definition to another that some member takes. A new machine takes none, unless it replaces a member, whose disk it may have. */
+/** The changes from one definition to another that members go through. A new machine counts only if it replaces a member, whose disk it may have. */
 function definitionSteps(before: Payload, after: Payload) {
   const formers = new Map(
     before.members.flatMap(({ fp, label }) => [

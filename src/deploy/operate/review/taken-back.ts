@@ -79,7 +79,7 @@ export async function rolledBackReleases(review: Review): Promise<readonly Findi
 
 type Likeness = 'same' | 'other' | 'unknown';
 
-/** Tells whether a place that the change alters becomes what was taken back there. */
+/** Returns a function that tells whether the change restores a state that a person took back. */
 function comparing({ node, before, after, edit, secretValues }: Review): (one: TakenBack) => Likeness {
   const given = byPlace(
     (edit.secrets ?? []).map((one, index) => ({ ...one, text: secretValues[index] ?? '' })),
@@ -90,7 +90,7 @@ function comparing({ node, before, after, edit, secretValues }: Review): (one: T
   return (one) => {
     const [seq, present] = [versionOfSecret(one.was), headingValue(before, one)];
     if (seq === undefined) {
-      // An own value may go if a wider level gives its members the same.
+      // Repeating a removal that was taken back is harmless if the members then inherit the same value from a wider level.
       const isIdle = one.was === '-' && present && isSameValue(present, inheritedValue(after, one));
       return stateAt(after, one) === one.was && !isIdle ? 'same' : 'other';
     }
@@ -117,7 +117,7 @@ function placeIn(earlier: Payload, current: Payload, { name, on }: Place): Place
   return placeOf({ name, on: earlier.members.find((member) => member.label === label)?.fp ?? on });
 }
 
-/** The members for which a secret of the grove is meant. Undefined if it is for all, and for any other value. */
+/** The readers of a grove-level secret, without the leader and standbys. Undefined if it is meant for all members, and for any other value. */
 function readersOf(payload: Payload, value: Value | undefined): string | undefined {
   if (value === undefined || !isSealed(value) || value.on !== undefined) return undefined;
   const readers = value.readers ?? value.for?.map(({ fp }) => fp);
@@ -192,7 +192,7 @@ async function titleIfTakenBack(node: DeployNode, current: Payload, held: Value,
   const app = appOfParam(held.name) ?? held.name;
   const { entries } = scopeReleasesAt((await recordedReleases(node, app)).releaseLog, app, current, held.on);
   const { standing } = entries.find((entry) => entry.digest === digest) ?? {};
-  // A mark also lists later releases that this place has never had, such as one on staging.
+  // Check `standing` too: a rollback's mark also lists later releases that this place never ran, such as a release on staging.
   const isLeft =
     standing !== undefined &&
     standing !== 'unpromoted' &&

@@ -2,7 +2,7 @@
  * The guard against taking back an app while the release of a later app waits for it. That release would then run, in green, against
  * an earlier release than it was made for.
  *
- * The order comes from the definitions, and not from the waits that members report: a member that is off has yet to get both releases.
+ * The order comes from the definitions, and not from the waits that members report: a member that is off reports no wait, but will get both releases.
  */
 import {
   appOfParam,
@@ -76,7 +76,7 @@ export function waitingReleases(review: Review): Objections {
   );
 }
 
-/** Each app that changes, with the apps that come after it and keep their release. Members with the same levels share the answer. */
+/** Each app whose release changes, with the apps that come after it and keep their release. Members with the same levels share the answer. */
 const stayingAfter = memoized((was: Assigned) =>
   memoized((is: Assigned) => {
     const afterOf = (app: string) => {
@@ -110,7 +110,7 @@ function isFreed(
   const running = (name: string) => listedApp(report, name)?.digest ?? releaseIn(reported, name);
   const isUnheard = (name: string) => releaseIn(reported, name) !== releaseIn(before, name);
   if (releaseIn(next, app) === releaseIn(before, app)) return false;
-  // Any other release in a command or a file is a fix, for which the wait goes on.
+  // A command or a file goes back only if it names the running release. Any other release is a fix, and the later app keeps waiting for it.
   if (way !== 'history' && releaseIn(next, app) !== running(app)) return false;
   if (!isUnheard(app) && troublesOf(report, app).length === 0) return false;
   if (!isUnheard(waiting)) {
@@ -122,7 +122,7 @@ function isFreed(
     const isFirst = listedApp(report, waiting)?.seq === null;
     return !outcome.hasFailed && (isFirst || running(waiting) !== releaseIn(before, waiting));
   }
-  // A site that was off for long lacks many releases, and most of them were published beside the one that comes back.
+  // A site that was off for long lacks many releases. Do not object if an earlier version already paired the waiting release with the restored one.
   const wasPair = (seq: number) =>
     releaseIn(payloadAt(seq), waiting) === releaseIn(before, waiting) &&
     releaseIn(payloadAt(seq), app) === releaseIn(next, app);

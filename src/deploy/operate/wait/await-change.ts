@@ -94,7 +94,7 @@ export async function awaitChange(
   return { version, tried, promotion, failure: tried.failure ?? rolloutFailure(promotion) ?? ofVersion };
 }
 
-/** `awaitChange`, and then what else the answer to a file names: first own values, and values that were left out. */
+/** Runs `awaitChange`, then handles the rest of the answer to a params file: members' first own values, and values that were left out. */
 export async function awaitAnswer(
   leader: AskedLeader,
   answer: AwaitedAnswer,
@@ -162,12 +162,12 @@ async function askVersion({ request, errorOf }: AskedLeader, seq: number) {
   const listed = await request('/grove/history', { limit: 1, before_seq: seq + 1 });
   const entry = listed.find((one) => one.seq === seq && one.set_aside_by === undefined);
   if (entry !== undefined) return entry;
-  // A member may only be behind. It refuses this request and names its leader, and a leader refuses with `not_found`.
+  // The node may be a member that is just behind. Ask for the right error: a member refuses and names its leader, and a leader answers `not_found`.
   await request('/grove/rollout/change', { seq });
   throw errorOf({ code: 'operation_in_progress', message: `version ${seq} has only just been stored` });
 }
 
-/** The trial that the version takes a step of. An abort has no trial to wait for, even if a displaced one goes on with it. */
+/** The trial that the version starts, advances or promotes. An abort leaves no trial to wait for, even if it resumes a displaced trial. */
 function trialIn({ changes = [] }: AwaitedAnswer): number | undefined {
   const steps = changes.filter((one) => 'trial' in one);
   const stepOf = (change: string) => steps.find((one) => one.change === change);
@@ -175,7 +175,7 @@ function trialIn({ changes = [] }: AwaitedAnswer): number | undefined {
   return (own ?? (stepOf('trial-aborted') ? undefined : steps[0]))?.trial;
 }
 
-/** The first answer of a wait for a published version. Without it there is nothing to judge, so this throws. */
+/** The first answer of a wait for a published version. Throws if no answer comes, because the wait then has nothing to judge. */
 async function askFirst<Answer>(
   leader: AskedLeader,
   seq: number,

@@ -46,7 +46,7 @@ export function lostJournalSentences(members: readonly JudgedMember[]): RolloutS
     .map((text) => ({ text, next: null, mood: 'bad', fingerprint: null }));
 }
 
-/** The reason of an app on a member, with its notices and the files that the app has left there. `own`: the member's words in the reason. */
+/** Adds an app's notices and leftover files to the `reason` for its state on a member. `own` is the part of `reason` that the member reported. */
 export function withLeftFiles(
   reason: string | null,
   own: string,

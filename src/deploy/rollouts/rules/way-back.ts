@@ -74,7 +74,7 @@ export function revertInstead(
   return { seq: firstBad - 1, names: levels?.length === 0 ? [] : names, levels };
 }
 
-/** The app, and those that wait for it, also through others. Empty if no app waits. */
+/** The app, followed by all apps that wait for it, directly or indirectly. Empty if no app waits. */
 function withWaitingApps({ evidence: { heard } }: JudgedMember, app: string | undefined): readonly string[] {
   if (heard === null || app === undefined) return [];
   const apps = new Set([app]);
@@ -84,7 +84,7 @@ function withWaitingApps({ evidence: { heard } }: JudgedMember, app: string | un
 }
 
 // g[impl order.way-back]
-/** An undo is right if one version has brought all these releases. Otherwise it would leave a waiting release, or bring back a failed one. The first of `apps` is the awaited one. */
+/** An undo is right if one version has brought all these releases. Otherwise it would leave a waiting release, or bring back a failed one. The other `apps` wait for the first. */
 export function revertTogether(
   causeSeq: number,
   apps: readonly string[],
@@ -97,7 +97,7 @@ export function revertTogether(
   const brings = (app: string) => (seq: number) => changes(seq, [paramOfApp(app)]).length > 0;
   const [awaited = '', ...waiting] = apps;
   const firstBad = earlier.findLast(brings(awaited)) ?? causeSeq;
-  // A release that waits may be older than the one that it waits for.
+  // A waiting release may have been published before the failed release, so the revert may have to go further back.
   const waitingSeqs = waiting.flatMap((app) => {
     const listed = listedApp(heard?.report, app);
     const hasRun = listed?.digest === undefined && listed?.seq !== null;
