@@ -409,7 +409,7 @@ function skipPauses() {
   const clock = vi
     .spyOn(performance, 'now')
     .mockImplementation(() =>
-      isCalledBy(/rollouts\/methods\/wait\/|cli\/\w+\/\w+-watch\.ts/) ? pauses.totalMs : realNow(),
+      isCalledBy(/operate\/wait\/|cli\/\w+\/\w+-watch\.ts/) ? pauses.totalMs : realNow(),
     );
   const timers = vi.spyOn(promisedTimers, 'setTimeout').mockImplementation((ms = 0, ...rest) => {
     if (!isCalledBy(/operator\/pause\.ts/)) return realTimeout(ms, ...rest);

@@ -386,7 +386,7 @@ describe('a signed app', () => {
       [['abort'], first],
       [['promote', '--accept=not-passed'], commented],
     ] as const) {
-      await assign(commented, {}, '--try-on', node.fingerprint);
+      await assign(commented, {}, '--accept=taken-back', '--try-on', node.fingerprint);
       await soon(() => run('trial', '--json')).toContain('"baking"');
       await run('trial', ...step);
       await soon(row).toMatchObject({ definition: { signed: { value: kept } }, triedParams: [] });
@@ -522,7 +522,7 @@ describe('a signed app', () => {
     await followed();
     const before = runs();
     for (const step of [['abort'], ['promote', '--accept=not-passed']]) {
-      await assign(signed('one'), {}, '--try-on', node.fingerprint);
+      await assign(signed('one'), {}, '--accept=taken-back', '--try-on', node.fingerprint);
       await soon(() => store.apps.assignments?.of('web')?.is).toBe('equal');
       expect(existsSync(join(place.apps, 'web.json'))).toBe(true);
       await run('trial', ...step);
