@@ -85,8 +85,8 @@ it.each([null, 7, {}, [{}]])('the result %j ends a command with bad_answer, in o
 });
 
 it('reports its own TypeError as a bug when the node has its release', async () => {
-  const { run } = await pretendedNode(() => ({ result: null, release: packageVersion() }));
-  expect((await run('members')).stderr).toMatch(/^error: this is a bug in seedling-ctl .*TypeError.*\bat\b/s);
+  const { run } = await pretendedNode(() => ({ result: [{}], release: packageVersion() }));
+  expect((await run('status')).stderr).toMatch(/^error: this is a bug in seedling-ctl .*TypeError.*\bat\b/s);
 });
 
 it.each([
