@@ -1,4 +1,5 @@
 /** What follows every revocation, also one by `--replace`: the ways by which the machine could come back are closed or named. */
+import { noteFields, say, step, type Wording } from '../protocol/index.ts';
 import type { Named } from '../text/index.ts';
 import { wasKeyMadeUnder } from './kept-recovery-key.ts';
 import type { MethodCall } from './method.ts';
@@ -14,14 +15,14 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
   answer: Answer,
 ): Answer & AfterRemoval {
   const { node, enrolment, actor } = call;
-  const notes = [...(answer.notes ?? [])];
+  const notes: (Wording | string)[] = [...(answer.notes ?? [])];
   const withdrawn: string[] = [];
   for (const { fingerprint, label } of removed) {
     for (const { id, hash, isValid } of enrolment.service.tokensOf(fingerprint)) {
       if (keepsToken) {
         if (isValid)
           notes.push(
-            `The token ${id} stays valid, and with it ${label} can come back under a new key: \`token withdraw ${id}\` ends that.`,
+            say`The token ${id} stays valid, and with it ${label} can come back under a new key: ${step('grove token withdraw', id)} ends that.`,
           );
         continue;
       }
@@ -45,7 +46,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
     );
   return {
     ...answer,
-    ...(notes.length === 0 ? {} : { notes }),
+    ...noteFields(notes),
     ...(withdrawn.length === 0 ? {} : { tokens_withdrawn: withdrawn }),
     ...(makers.length === 0 ? {} : { made_recovery_key: true }),
   };

@@ -6,6 +6,7 @@ import type {
   MemberCount,
   MembershipSummary,
   StartingPoint,
+  Wording,
 } from '../protocol/index.ts';
 import type { HistoryChange, Json, RequestActor } from '../protocol/types.ts';
 import type { OperatorRole } from './roles.ts';
@@ -112,10 +113,11 @@ export interface Changed {
 export interface MemberListChanged extends Changed, MemberCount {}
 
 export interface AfterRemoval {
-  /** Ids of the tokens that the removed member came with. */
+  /** Ids of the removed member's enrolment tokens. */
   readonly tokens_withdrawn?: readonly string[];
   /** The recovery key was made while the removed member led. */
   readonly made_recovery_key?: true;
+  readonly advice?: readonly Wording[];
 }
 
 /** The keys and tokens that an operator key has created, directly or through the listed keys. */

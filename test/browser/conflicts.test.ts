@@ -86,6 +86,25 @@ describe('a colleague’s change', () => {
     },
   );
 
+  it('is overwritten by a file only with a button of its own', async ({ clinics: { leader }, browser }) => {
+    await leader.ask('set', 'slogan', 'first');
+    const page = await browser.open(leader, { view: 'params' });
+    await button(page, 'Apply a file…').click();
+    await page.getByLabel('Params file').fill('slogan: mine');
+    const submit = page.locator('dialog [type="submit"]');
+    await submit.click();
+    await page.locator('.preview').getByText('first').waitFor();
+    await leader.ask('set', 'slogan', 'theirs');
+    await submit.click();
+    await refusal(page).waitFor();
+    for (let presses = 0; presses < 3; presses += 1) await submit.press('Enter');
+    await page.locator('.preview').getByText('theirs').waitFor();
+    expect(await outcomeOf(page)).toMatch(/^Another change came first: slogan is “theirs” now/);
+    expect(await valueIn(leader, 'slogan')).toBe('theirs');
+    await button(page, 'Publish anyway').click();
+    await expect.poll(() => valueIn(leader, 'slogan')).toBe('mine');
+  });
+
   it('keeps its button clear of the pointer when a new preview moves it', async ({ place, browser }) => {
     const [leader] = await growGrove(place, ['clinic-1']);
     for (const value of ['one', 'two']) await leader.ask('set', 'motd', value);
@@ -135,6 +154,19 @@ describe('a colleague’s change', () => {
     await button(page, 'Revert anyway').click();
     await expect.poll(() => valueIn(leader, 'motd')).toBe('one');
   });
+});
+
+it('offers a button in place of a command in the note of a preview', async ({ place, browser }) => {
+  const [leader] = await growGrove(place, ['clinic-1']);
+  for (const value of ['one', 'two', 'three', 'two']) await leader.ask('set', 'motd', value);
+  const page = await browser.open(leader, { view: 'history' });
+  await button(page, 'Revert to here: version 3').click();
+  await page.getByText('A revert goes back to version 3.').waitFor();
+  expect(await page.locator('.preview code').count()).toBe(0);
+  await button(page, 'Revert to version 2…').click();
+  await page.locator('.preview').getByText('motd').waitFor();
+  await button(page, 'Revert').click();
+  await expect.poll(() => valueIn(leader, 'motd')).toBe('one');
 });
 
 it('finds out whether a change was published when its answer is lost', async ({

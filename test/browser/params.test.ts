@@ -123,10 +123,9 @@ describe('the params', () => {
     await page.getByText('DB_HOST becomes db-host').waitFor();
     await leader.ask('grove', 'param', 'set', 'unseen', 'by the preview');
     await button(page, 'Publish').click();
-    await page.getByRole('alert').getByText('the preview is out of date').waitFor();
-    await button(page, 'Preview').click();
+    await page.getByRole('alert').getByText('unseen is “by the preview” now').waitFor();
     await page.locator('.preview').getByText('by the preview').waitFor();
-    await button(page, 'Publish').click();
+    await button(page, 'Publish anyway').click();
     await page.locator('[data-param="db-host"]').waitFor();
     expect(await leader.ask('grove', 'params')).toMatchObject([{ name: 'db-host', value: 'db.example' }]);
   });

@@ -27,6 +27,7 @@ describe('a message of the node', () => {
   it.each([
     ['no such group: see `group list` and `members`', 'no such group: see “Members”'],
     ['in no grove: run `init` or `join` first', 'in no grove: use the buttons in “Overview” first'],
+    ['they stay until `trial abort`', 'they stay until “Abort…” in “Params”'],
     ['use `rename` to change that', 'use “Rename…” in “Members” to change that'],
     ['`seedling-ctl unset motd --on north` ends that', '“Unset…” in “Params” ends that'],
   ])('names a view or its button in place of a command: %s', (text, shown) => {

@@ -156,5 +156,15 @@ export function nextSteps(wording: Wording | null): NextSteps {
   return wording === null ? { next: null } : { next: wording.text, actions: wording.actions };
 }
 
+/** The `notes` of an answer, and its `advice`: those notes that have steps. Each is absent when it is empty. */
+export function noteFields(given: readonly (Wording | string)[]) {
+  const all = given.map((note) => say`${note}`);
+  const advice = all.filter(({ actions }) => actions.length > 0);
+  return {
+    ...(all.length > 0 && { notes: all.map(({ text }) => text) }),
+    ...(advice.length > 0 && { advice }),
+  };
+}
+
 /** What follows the name when advice sets a secret. A value on the command line would stay in the shell's history. */
 export const secretArguments = ['--kind', 'password', '--file', 'FILE'] as const;

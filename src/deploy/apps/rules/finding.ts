@@ -1,4 +1,7 @@
-/** A mistake that is found before a member meets it. The leader's answers and `check` have the same. */
+/** What the checks of a change or a file find. */
+import type { Action } from '../../../protocol/index.ts';
+
+/** A mistake found before a member meets it. The leader's answers and `check` have the same. */
 export interface Finding {
   /** docs/reference/settings-file.md explains the codes. */
   readonly code:
@@ -25,10 +28,11 @@ export interface Finding {
   readonly members_count?: number;
   /** A risk of going back. */
   readonly risk?: 'kept-data' | 'other';
-  /** The code of the guard that stops the change for this mistake, whether or not the request accepted it. */
+  /** The code of the guard against this mistake, even if the request accepted it. */
   readonly guard?: string;
   /** A sentence to show unchanged. It never holds a value. */
   readonly message: string;
+  readonly actions?: readonly Action[];
 }
 
 /** A finding about one app, before its members are known. */

@@ -1,27 +1,27 @@
 /** The answers about published changes, for the operator interface and for embedding programs. */
 
 import type { Changed, SecretReaders, ValueSource } from '../../../operator/index.ts';
-import type { HistoryChange, Param, ShownGuard } from '../../../protocol/index.ts';
+import type { HistoryChange, Param, ShownGuard, Wording } from '../../../protocol/index.ts';
 import type { Finding } from '../../apps/rules/index.ts';
 import type { Concern } from '../../rollouts/rules/concerned-members.ts';
 import type { RestartedMembers, ResumedMembers, RetriedMembers, UnfollowedName } from './change-results.ts';
 
 export interface Published extends Pick<Changed, 'notes' | 'new_readers'> {
-  /** The new version; the one in force when nothing was published. */
+  /** The new version; the present one if nothing was published. */
   readonly seq: number;
   /** Empty when nothing was published. After a dry run: what would be. */
   readonly changes: readonly HistoryChange[];
-  /** The id of the trial that the change began, or that runs already with values of the applied file. */
+  /** The id of the trial that the change began, or that already tries the applied file's values. */
   readonly trial?: number;
-  /** The version with the first own values of new members, which skip the trial. `changes` has those too. */
+  /** The version with new members' first own values, which skip the trial. `changes` has those too. */
   readonly first_values_seq?: number;
   /** In a dry run that changes groups: the params whose own values stay in a trial, also for a group's new member. */
   readonly own_to_try?: readonly string[];
   /** New params that no app is known to follow. Absent without any. */
   readonly unfollowed?: readonly UnfollowedName[];
-  /** Warnings about params that the change leaves empty although an app requires them. Absent without any. */
+  /** Warnings about apps' required params that the change leaves empty. Absent without any. */
   readonly empty_required?: readonly string[];
-  /** When the one value of the change is a maintenance window: how it was read, for people. */
+  /** When the change's one value is a maintenance window: how it was read, for people. */
   readonly hours?: string;
   /** Mistakes in the signed apps and groups that the change concerns, at most 40. Absent without any. */
   readonly findings?: readonly Finding[];
@@ -29,7 +29,7 @@ export interface Published extends Pick<Changed, 'notes' | 'new_readers'> {
   readonly concerns?: readonly Concern[];
   /** The version asks members to try again. */
   readonly retry?: AskedRetry;
-  /** The values of a file that are not published, because nobody can try them. `is_new`: no earlier run has left this value out. `is_frozen`: the hours `never` are the cause. */
+  /** A file's values that stay unpublished, because nobody can try them. `is_new`: no earlier run has left this value out. `is_frozen`: the hours `never` are the cause. */
   readonly left_out?: readonly {
     readonly name: string;
     readonly group?: string;
@@ -38,7 +38,9 @@ export interface Published extends Pick<Changed, 'notes' | 'new_readers'> {
   }[];
   /** Of a dry run: the guards that would refuse the change. Absent without any. */
   readonly guards?: readonly ShownGuard[];
-  /** Repeats the `notes` that name members which keep their own value. */
+  /** Repeats `notes`, with their commands. */
+  readonly advice?: readonly Wording[];
+  /** Repeats the `notes` about members that keep their own value. */
   readonly warnings?: readonly string[];
 }
 

@@ -9,6 +9,7 @@ import {
   definitionIn,
   groupedBy,
   labelWord,
+  say,
   shortDigest,
   someOf,
   valuesOf,
@@ -49,10 +50,11 @@ export function repeatedFailures(review: Review): readonly Finding[] {
       const rollback = ctlStep('apps rollback', app, ...(level ? ['--on', labelWord(level)] : ['--on-all']));
       const goesAlone = !again.some(({ isAwaited }) => isAwaited) && rollbackFinder(parts)(app, place.on);
       const back = goesAlone
-        ? `go back with ${rollback.text}`
-        : `follow the advice of ${ctlStep('grove rollout').text}`;
-      const message = `${app} follows a changed value, so its failed release, which is still published, will run again on ${someOf(again.map(({ label }) => label))}. Unless this change is the fix, ${back}`;
-      return [{ code: 'failed-release', app, name, message }];
+        ? say`go back with ${rollback}`
+        : say`follow the advice of ${ctlStep('grove rollout')}`;
+      const { text: message, actions } =
+        say`${app} follows a changed value, so its failed release, which is still published, will run again on ${someOf(again.map(({ label }) => label))}. Unless this change is the fix, ${back}`;
+      return [{ code: 'failed-release', app, name, message, actions }];
     });
   });
 }

@@ -16,7 +16,10 @@ import {
   type Refused,
   readSignedApp,
   refusesSigner,
+  run,
+  say,
   someOf,
+  type Wording,
   withoutTrial,
 } from '../../../protocol/index.ts';
 import type { HistoryChange, Param, Payload, Place, Trial, Value } from '../../../protocol/types.ts';
@@ -66,8 +69,8 @@ function promotes(changes: readonly HistoryChange[], { id, set }: Trial): boolea
   return set.length > 0 && set.every(({ name, value }) => values.has(`${name} ${value}`));
 }
 
-export function promotionNote(seq: number, promotion: number): string {
-  return `Version ${promotion} promoted the change that was only on trial in version ${seq}. To get that change back, run \`seedling-ctl revert ${promotion}\`: version ${seq} has the values from before it.`;
+export function promotionNote(seq: number, promotion: number): Wording {
+  return say`Version ${promotion} promoted the change that was only on trial in version ${seq}. To get that change back, ${run(ctlStep('grove revert', String(promotion)))}: version ${seq} has the values from before it.`;
 }
 
 /** The restored definitions that members would refuse. */
@@ -186,8 +189,8 @@ export function refuseSplitPair(
         isPrivateKey(one.name, node.system.openSecret(current, one) ?? ''),
     );
   if (key === undefined) return null;
-  const both = ctlStep('grove revert', String(earlier.seq), certificate.name, key.name).text;
-  const lines = `${certificate.name} would go back, while the secret ${key.name} has changed since and stays: ${both} takes both back`;
+  const both = ctlStep('grove revert', String(earlier.seq), certificate.name, key.name);
+  const lines = say`${certificate.name} would go back, while the secret ${key.name} has changed since and stays: ${both} takes both back`;
   return guarded('split-pair', { lines });
 }
 

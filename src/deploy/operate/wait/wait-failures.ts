@@ -136,7 +136,7 @@ function windowFailure(
       ? ''
       : '; `seedling-ctl trial --wait` then names any other members that wait';
   const hurry =
-    apps.length === 0 ? '' : `. To skip the wait, as for a revert, run ${hurryCommands(apps)}${rest}`;
+    apps.length === 0 ? '' : `. To skip the wait, as for a revert, ${hurryCommands(apps).text}${rest}`;
   const message = `${lead}, and these members wait for their windows: ${named.join('; ')}${more}${hurry}`;
   const listed = windows.map(({ label, opens_at }) => ({ label, opens_at }));
   return {

@@ -1,12 +1,15 @@
 /** Messages about finished actions, shown at the bottom of the page and announced to screen readers. */
 import { signal } from '@preact/signals';
+import type { Action } from '../../../protocol/index.ts';
+import { Advice } from '../grove/advice.tsx';
 import { useHeight } from '../parts/height.ts';
 import { Icon } from '../parts/icon.tsx';
-import { opened, Sentence, WithCommands } from '../parts/sentence.tsx';
+import { opened, WithCommands } from '../parts/sentence.tsx';
 
 /** A remark below a result. `isWarning`: it asks for the operator's action. */
 export interface Note {
   readonly text: string;
+  readonly actions?: readonly Action[] | undefined;
   readonly isWarning?: boolean;
 }
 
@@ -73,7 +76,7 @@ export function Notices() {
             </p>
             {notes.map((note) => (
               <p key={note.text} class={note.isWarning ? 'notice-note urgent' : 'notice-note'}>
-                {note.isWarning && <Icon name="warning" />} <Sentence text={note.text} />
+                {note.isWarning && <Icon name="warning" />} <Advice text={note.text} actions={note.actions} />
               </p>
             ))}
           </div>

@@ -4,10 +4,10 @@
  */
 
 import type { JSX } from 'preact';
-import type { Action } from '../../../protocol/index.ts';
+import type { Action, Wording } from '../../../protocol/index.ts';
 import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
-import { can, canUndo, isHandedOver, standing } from '../data/node.ts';
+import { can, canUndo, isHandedOver, membersQuery, standing } from '../data/node.ts';
 import { Opens } from '../parts/opens.tsx';
 import { opened, WithCommands, withFullStop } from '../parts/sentence.tsx';
 import { type OpenDialog, revertTarget, revertTitle } from './dialog-state.ts';
@@ -55,6 +55,13 @@ function ofMember(
   return member === undefined
     ? link('Show the member', 'members', name)
     : open(text, method, { kind, member });
+}
+
+/** The members are loaded only for advice that is not about this member. */
+function memberAt(start: string, about: About): MemberName {
+  if (about?.fingerprint.startsWith(start)) return about;
+  const listed = start && membersQuery.value.value?.find(({ fingerprint }) => fingerprint.startsWith(start));
+  return listed || { fingerprint: start, label: start };
 }
 
 function ofApp(verb: string, method: MethodName, effect: string): MakeControl {
@@ -116,6 +123,7 @@ const controls: { readonly [command: string]: MakeControl } = {
   'grove rollout': () => link('Show the members', 'members'),
   'grove group add': () => link('add', 'members'),
   'grove group remove': () => link('remove', 'members'),
+  'grove token withdraw': () => link('“Withdraw…” in “Members”', 'members'),
   'grove trial': () => link('Open the trial', 'params'),
   'grove trial widen': () => link('widen the trial', 'params'),
   'grove trial promote': () =>
@@ -123,21 +131,22 @@ const controls: { readonly [command: string]: MakeControl } = {
   'grove trial abort': () =>
     step('Abort', 'abort', 'The members of the trial get their earlier values back, in a new version.'),
   'grove trial resume': () => step('Resume', 'resume', 'The trial goes on with a new bake time.'),
-  'grove param set': ([name = 'NAME']) =>
-    name === 'NAME' ? link('the params', 'params') : link(`Set ${name}`, 'params', name),
+  'grove param set': ([name]) => {
+    if (name === undefined) return link('“Set a param…”', 'params');
+    return name === 'NAME' ? link('the params', 'params') : link(`Set ${name}`, 'params', name);
+  },
   'grove params': () => link('the params', 'params'),
   'grove unmap': ([app]) => link(`Stop following in ${app}`, 'node', app),
   'grove mappings': () => link('the apps', 'node'),
   'grove status': () => link('this node', 'node'),
   retry: (args, about) => {
     const [app, on] = [args.at(-3), args.at(-1) ?? ''];
-    const member = about?.fingerprint.startsWith(on) ? about : { fingerprint: on, label: on };
-    return open('Retry', '/grove/retry', { kind: 'retry', app, member });
+    const member = memberAt(on, about);
+    const text = app === undefined || member === about ? 'Retry' : `Retry ${app} on ${member.label}`;
+    return open(text, '/grove/retry', { kind: 'retry', app, member });
   },
-  restart: ([app = '', , on = ''], about) => {
-    const member = about?.fingerprint.startsWith(on) ? about : { fingerprint: on, label: on };
-    return open('Restart', '/grove/restart', { kind: 'restart', app, member });
-  },
+  restart: ([app = '', , on = ''], about) =>
+    open('Restart', '/grove/restart', { kind: 'restart', app, member: memberAt(on, about) }),
   diagnose: ([app = ''], member) =>
     member ? open(`Diagnose on ${member.label}`, '/grove/diagnose', { kind: 'diagnose', app, member }) : null,
   'apps fleet': ([app = null]) => ({
@@ -173,6 +182,11 @@ const controls: { readonly [command: string]: MakeControl } = {
 function controlFor({ command, args, on }: Action, about: About): Control | null {
   const control = on === 'here' ? (controls[command]?.(args, about) ?? null) : null;
   return control !== null && ('href' in control || can(control.method)) ? control : null;
+}
+
+/** The actions of a note, from the `advice` of its answer. */
+export function actionsOf(note: string, advice: readonly Wording[] = []): readonly Action[] | undefined {
+  return advice.find(({ text }) => text === note)?.actions;
 }
 
 interface AdviceProps {

@@ -26,9 +26,9 @@ function dialogOf(open: OpenDialog) {
     case 'groups':
       return <GroupsDialog {...open} />;
     case 'undo':
-      return <UndoDialog {...open} />;
+      return <UndoDialog key={JSON.stringify(open)} {...open} />;
     case 'revert':
-      return <RevertDialog {...open} />;
+      return <RevertDialog key={JSON.stringify(open)} {...open} />;
     case 'rollback':
       return <RollbackDialog key={JSON.stringify(open)} {...open} />;
     case 'restart':

@@ -3,11 +3,15 @@ import {
   type AppTrouble,
   ctlStep,
   hasAllParams,
+  joinWordings,
   type ListedApp,
   listedAppsOf,
   listsName,
   meaningOf,
   paramOfApp,
+  run,
+  say,
+  type Wording,
   windowsOf,
 } from '../../../../protocol/index.ts';
 import type { ReportFacts } from '../../../../protocol/types.ts';
@@ -83,10 +87,13 @@ export function windowWaits(members: readonly WaitingMember[]): readonly WindowW
 const commandsMax = 10;
 
 /** The narrowest commands that skip these waits. Other hours would also let every other app with that window change. */
-export function hurryCommands(waiting: readonly WaitingApp[]): string {
-  const commands = waiting.map(({ app, ...member }) => ctlStep('retry', app, '--on', member).text).sort();
+export function hurryCommands(waiting: readonly WaitingApp[]): Wording {
+  const commands = waiting
+    .map(({ app, ...member }) => ctlStep('retry', app, '--on', member))
+    .sort((a, b) => (a.text < b.text ? -1 : 1));
   const more = commands.length > commandsMax ? ` and ${commands.length - commandsMax} more like these` : '';
-  return commands.slice(0, commandsMax).join(', ') + more;
+  const listed = commands.slice(0, commandsMax).map((one, index) => (index === 0 ? run(one) : say`, ${one}`));
+  return joinWordings([...listed, more]);
 }
 
 export function isWait(trouble: AppTrouble): boolean {
