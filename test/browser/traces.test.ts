@@ -1,8 +1,8 @@
 /** Traces of the simulation on the page: chosen, dropped on it, or served by itself. */
 import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Page } from 'playwright-core';
-import { describe, expect } from 'vitest';
+import type { Locator, Page } from 'playwright-core';
+import { describe, expect, vi } from 'vitest';
 import { serveTraceFile } from '../inspector/served-trace.ts';
 import { seriousFindings } from './axe.ts';
 import { eventWords, recordMarks, simulatedTrace } from './machines-page.ts';
@@ -40,8 +40,7 @@ describe('a trace of a simulation', () => {
   }) => {
     const page = await browser.open(await startInspected(place, 'a'), { view: 'machines' });
     await page.locator('[data-actor="supervisor"]').waitFor();
-    await drop(page, simulatedTrace(place));
-    await page.locator('.source-name', { hasText: 'run.jsonl' }).waitFor();
+    await drop(page, simulatedTrace(place), page.locator('.source-name', { hasText: 'run.jsonl' }));
     await page.locator('.notice', { hasText: /run\.jsonl: \d+ events of 4 nodes\.$/ }).waitFor();
     await page.getByRole('button', { name: 'Resume', exact: true }).click();
     await page.getByLabel('Event type contains').fill('version');
@@ -112,17 +111,18 @@ describe('a trace of a simulation', () => {
       garbage,
       Uint8Array.from({ length: 65_536 }, (_, index) => (index * 31) % 256),
     );
-    await drop(page, garbage);
-    await page.locator('.notice', { hasText: /^photo\.jpg is no trace: no line of it/ }).waitFor();
+    await drop(page, garbage, page.locator('.notice', { hasText: /^photo\.jpg is no trace: no line of it/ }));
     const large = join(place.path, 'large.jsonl');
     writeFileSync(large, '');
     truncateSync(large, 256 * 1_048_576 + 1);
-    await drop(page, large);
-    await page.locator('.notice', { hasText: /^large\.jsonl is larger than .* \(256 MiB\)/ }).waitFor();
+    await drop(
+      page,
+      large,
+      page.locator('.notice', { hasText: /^large\.jsonl is larger than .* \(256 MiB\)/ }),
+    );
     const folder = join(place.path, 'folder');
     mkdirSync(folder);
-    await drop(page, folder);
-    await page.locator('.notice', { hasText: /^folder could not be read/ }).waitFor();
+    await drop(page, folder, page.locator('.notice', { hasText: /^folder could not be read/ }));
     await page.locator('.source-name', { hasText: 'This node, live' }).waitFor();
     expect(await page.locator('.dropping').count()).toBe(0);
   });
@@ -179,7 +179,18 @@ const trace = [
 ].join('\n');
 
 /** What a hand with a file does: the browser itself makes the file of the path. */
-async function drop(page: Page, path: string): Promise<void> {
+async function drop(page: Page, path: string, result: Locator): Promise<void> {
+  // A busy browser loses a drop that comes before it has handled the drag.
+  await vi.waitFor(
+    async () => {
+      await dragAndRelease(page, path);
+      await result.waitFor({ timeout: 15_000 });
+    },
+    { timeout: 90_000 },
+  );
+}
+
+async function dragAndRelease(page: Page, path: string): Promise<void> {
   const session = await page.context().newCDPSession(page);
   const at = { x: 640, y: 400, data: { items: [], files: [path], dragOperationsMask: 1 } };
   await session.send('Input.dispatchDragEvent', { type: 'dragEnter', ...at });

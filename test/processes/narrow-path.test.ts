@@ -1,5 +1,6 @@
 /** A site without QUIC behind a path that drops long packets without a word. Each machine is a network namespace. */
 import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';
 import { canSeparate, layCable } from './namespaces.ts';
@@ -45,7 +46,8 @@ it.runIf(canSeparate())('a long value reaches the site, and doctor names the pat
   const named =
     'the path to hub at 10.30.0.1:7891 drops long packets: links over it need TCP with short ones';
   expect(await paths()).toEqual([named]);
-  const { seq } = await hub.ask('set', 'large', 'x'.repeat(2_700));
+  // Random, so that it stays long on a link that compresses it.
+  const { seq } = await hub.ask('set', 'large', randomBytes(1_350).toString('hex'));
   const hasApplied = () =>
     site.node.log().some((line) => line.seq === seq && JSON.stringify(line).includes('payload-applied'));
   await expect.poll(hasApplied, { timeout: deadlineMs }).toBe(true);
