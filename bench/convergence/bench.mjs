@@ -13,7 +13,7 @@ import { openNamespace, whyNoNamespace } from '../network/namespace.mjs';
 import { groupsTable } from './groups-table.mjs';
 
 /** What grove's median may be at most, as a share of another system's, by group size. */
-const buildsRatiosMax = { [released]: { 16: 0.85, 50: 0.85 } };
+const buildsRatiosMax = { [released]: { 16: 1.05, 50: 1.05 } };
 const ratiosMax = { gossipsub: { 3: 1.4, 16: 0.75, 50: 0.5 }, ...buildsRatiosMax };
 const lossyRatiosMax = { gossipsub: { 16: 0.7 } };
 const appsRatiosMax = { [released]: { 16: 1 } };

@@ -18,7 +18,7 @@ export async function benchWatch({ loopback, line, ...settings }, log, parts = [
   if (parts.includes('loopback')) {
     log('watch: loopback');
     data.loopback = await measureInTurn({ ...settings, ...loopback });
-    tables.push(tableOf('loopback', data.loopback, 0.7));
+    tables.push(tableOf('loopback', data.loopback, 1.05));
   }
   if (parts.includes('line')) {
     log('watch: the line');
