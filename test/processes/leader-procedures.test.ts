@@ -280,7 +280,8 @@ describe('a stolen leader is ended', () => {
     expect(printed).toContain('left out: head-office');
     words.INVITE = /grove1:\S+/.exec(printed)?.[0] ?? '';
     await follow(eight, move);
-    await follow(seven, renew);
+    // If clinic-8 has heard of the thief's revocation of clinic-7, it warns of that member.
+    await follow(seven, [`${renew?.[0]} --accept revoked-listed`]);
     await expectPowerless();
   });
 });
