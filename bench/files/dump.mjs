@@ -1,4 +1,4 @@
-/** An SQL dump from a site and back to it, with `seedling-ctl run` over each carrier and with `ssh -C`. The three transfers run at the same time, on separate lines. */
+/** An SQL dump from a site and back to it, with `seedling-ctl run` over each carrier and with `ssh -C`. All transfers run at the same time, on separate lines. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';

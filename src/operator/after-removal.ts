@@ -11,11 +11,11 @@ import { recordAudit } from './who-asked.ts';
 export function afterRemoval<Answer extends { readonly notes?: readonly string[] }>(
   call: MethodCall,
   removed: readonly Named[],
-  { keepsToken }: { readonly keepsToken: boolean },
+  { keepsToken, ownNotes = [] }: { readonly keepsToken: boolean; readonly ownNotes?: readonly Wording[] },
   answer: Answer,
 ): Answer & AfterRemoval {
   const { node, enrolment, actor } = call;
-  const notes: (Wording | string)[] = [...(answer.notes ?? [])];
+  const notes: (Wording | string)[] = [...(answer.notes ?? []), ...ownNotes];
   const withdrawn: string[] = [];
   for (const { fingerprint, label } of removed) {
     for (const { id, hash, isValid } of enrolment.service.tokensOf(fingerprint)) {

@@ -103,6 +103,30 @@ describe('the page of a grove whose leader changes', () => {
     });
   });
 
+  it('offers a button for the key of a former leader whose machine is replaced', async ({
+    place,
+    browser,
+  }) => {
+    const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
+    await leader.ask('grove', 'hand-over', 'clinic-2');
+    await expect.poll(() => statusOf(member)).toMatchObject({ role: 'leader' });
+    const page = await browser.open(member, { view: 'members' });
+    await page.getByRole('button', { name: 'Invite…' }).click();
+    await page.getByLabel('Fingerprint of the new node').fill('cd'.repeat(32));
+    await page.getByLabel('Label', { exact: true }).fill('clinic-1');
+    await page.getByLabel(/^Revoke \w+ in the same version/).check();
+    await press(page, 'Invite');
+    await page.getByLabel('Invite', { exact: true }).waitFor();
+    await page.keyboard.press('Escape');
+    await page.getByRole('status').getByRole('button', { name: 'Revoke its key…' }).click();
+    const dialog = page.getByRole('dialog', { name: /^Revoke / });
+    await dialog.getByRole('checkbox', { name: 'Its machine is destroyed' }).check();
+    await dialog.getByRole('button', { name: /^Revoke / }).click();
+    await expect
+      .poll(() => member.ask('grove', 'standby', 'list'))
+      .toMatchObject({ can_still_lead: [{ is_member: false, is_destroyed: true }] });
+  });
+
   it('takes back a hand-over to a member that never leads', async ({ place, browser }) => {
     const [leader, member] = await growGrove(place, ['clinic-1', 'clinic-2']);
     member.process.kill('SIGSTOP');

@@ -129,7 +129,7 @@ it.each(['invite', 'rename'])(
     await expect.poll(() => next.control.status()).toMatchObject({ role: 'leader' });
     const { fingerprint } = command === 'invite' ? await operatedNode() : other;
     expect(await next.run('grove', command, fingerprint, 'office', '--replace')).toContain(
-      `can still take the grove: run \`revoke ${founder.fingerprint}\``,
+      `can still take the grove. To end that, run \`revoke ${founder.fingerprint.slice(0, 8)} --recovery-key FILE\``,
     );
   },
 );

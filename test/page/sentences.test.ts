@@ -30,6 +30,13 @@ describe('a message of the node', () => {
     ['they stay until `trial abort`', 'they stay until “Abort…” in “Params”'],
     ['use `rename` to change that', 'use “Rename…” in “Members” to change that'],
     ['`seedling-ctl unset motd --on north` ends that', '“Unset…” in “Params” ends that'],
+    ['See `seedling-ctl apps fleet shop`, which says where', 'See “Apps”, which says where'],
+    ['by itself, with `set pin --kind password`', 'by itself, with “Make it a secret” in “Set a param…”'],
+    ['too: `seedling-ctl set hosts VALUE --kind multiline`', 'too: “Kind” in “Set a param…”'],
+    [
+      'and run `set pin --file FILE --on MEMBER`',
+      'and use “Make it a secret” and “Who gets it” in “Set a param…”',
+    ],
   ])('names a view or its button in place of a command: %s', (text, shown) => {
     expect(withViews(text)).toBe(shown);
   });

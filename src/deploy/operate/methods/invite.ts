@@ -24,7 +24,16 @@ import {
   result,
   wantedVersion,
 } from '../../../operator/index.ts';
-import { encodeInvite, printable, refusalOf, refuseField, usesLevels } from '../../../protocol/index.ts';
+import {
+  encodeInvite,
+  printable,
+  refusalOf,
+  refuseField,
+  run,
+  say,
+  step,
+  usesLevels,
+} from '../../../protocol/index.ts';
 import type { Member, Refusal, Result } from '../../../protocol/types.ts';
 import { fingerprintProblem, type Named, plainFingerprint } from '../../../text/index.ts';
 import { type DeployCall, method } from '../../method.ts';
@@ -201,11 +210,9 @@ function afterReplacing<Answer extends object>(
 ) {
   const notes = leadingKeys(call.node)
     .filter((key) => replaced.some(({ fingerprint }) => fingerprint === key.fingerprint))
-    .map(
-      ({ fingerprint }) =>
-        `the key of the replaced machine can still take the grove: run \`revoke ${fingerprint}\` with --recovery-key FILE, or with --destroyed if the machine is destroyed`,
-    );
-  const noted: Answer =
-    notes.length === 0 ? answer : { ...answer, notes: [...(answer.notes ?? []), ...notes] };
-  return afterRemoval(call, replaced, { keepsToken }, noted);
+    .map(({ fingerprint }) => {
+      const revoke = (...options: string[]) => run(step('grove revoke', { fingerprint }, ...options));
+      return say`The key of the replaced machine can still take the grove. To end that, ${revoke('--recovery-key', 'FILE')}. If the machine is destroyed, ${revoke('--destroyed')}.`;
+    });
+  return afterRemoval(call, replaced, { keepsToken, ownNotes: notes }, answer);
 }

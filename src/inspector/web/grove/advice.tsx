@@ -95,6 +95,11 @@ const controls: { readonly [command: string]: MakeControl } = {
   },
   'grove revoke': ([fingerprint, flag], about) => {
     if (fingerprint === undefined) return link('revoke', 'members');
+    if (flag === '--recovery-key')
+      return open('Revoke its key', '/grove/revoke', {
+        kind: 'revoke',
+        member: memberAt(fingerprint, about),
+      });
     if (flag !== '--destroyed') return ofMember(fingerprint, about, 'revoke', 'Revoke', '/grove/revoke');
     const effect = 'This node stops warning of its key. The key itself stays valid.';
     return confirm('Note that it is destroyed', '/grove/revoke', { fingerprint, destroyed: true }, effect);

@@ -12,7 +12,7 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
   const [key, setKey] = useState('');
   const [isDestroyed, setDestroyed] = useState(false);
   const [keepsToken, setKeepsToken] = useState(false);
-  const right = succession.value?.can_still_lead?.find((known) => known.fingerprint === fingerprint);
+  const right = succession.value?.can_still_lead?.find((known) => known.fingerprint.startsWith(fingerprint));
   return (
     <ChangeDialog
       title={`Revoke ${label}`}

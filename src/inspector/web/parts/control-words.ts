@@ -22,10 +22,10 @@ const controls: { readonly [option: string]: string } = {
   '--try-on': '“Try first on…”',
 };
 
-/** By the command that lists or does the same. */
+/** By the command that lists or does the same. `…` stands for the name of an app or a param, and for what follows it. */
 const views: { readonly [command: string]: string } = {
   'apps fleet': '“Apps”',
-  'apps fleet APP': '“Apps”',
+  'apps fleet …': '“Apps”',
   'apps list': '“This node”',
   'apps param set': '“Set…” in “This node”',
   'group add': '“Groups…” in “Members”',
@@ -41,6 +41,10 @@ const views: { readonly [command: string]: string } = {
   revoke: '“Revoke…” in “Members”',
   rollout: '“Members”',
   'set --kind password': '“Make it a secret” in “Set a param…”',
+  'set … --file FILE --on MEMBER': '“Make it a secret” and “Who gets it” in “Set a param…”',
+  'set … --kind multiline': '“Kind” in “Set a param…”',
+  'set … --kind password': '“Make it a secret” in “Set a param…”',
+  'set … --kind weak-password': '“Kind” in “Set a param…”',
   'standby list': '“This node”',
   status: '“Overview”',
   'token list': '“Members”',
@@ -49,19 +53,24 @@ const views: { readonly [command: string]: string } = {
   'trial resume': '“Resume…” in “Params”',
   unmap: '“Stop…” in “This node”',
   unset: '“Unset…” in “Params”',
+  'unset …': '“Unset…” in “Params”',
 };
 
 /** A value in quotes is matched too, so that it stays. So does a command for another machine, which “on” or “there” follows. */
-const listing = new RegExp(
-  `“[^”]*”|(?<!\\S)(run )?\`(?:seedling-ctl )?(${Object.keys(views).join('|')})(?: --all|(?<=unset) [^\`]+)?\`(?! on | there)(?: and \`members\`| or \`join\`)?`,
-  'g',
-);
+const listing =
+  /“[^”]*”|(?<!\S)(run )?`(?:seedling-ctl )?([^`]+)`(?! on | there)(?: and `members`| or `join`)?/g;
+
+function viewOf(command: string): string | undefined {
+  const fits = (known: string) => new RegExp(`^${known.replace('…', '.+')}(?: --all)?$`).test(command);
+  return Object.entries(views).find(([known]) => fits(known))?.[1];
+}
 
 export function withViews(text: string): string {
   // The dialog that promotes a trial has a button for this guard.
-  return text
-    .replace(' with `--accept not-passed`', '')
-    .replace(listing, (found, run, command) => (command ? `${run ? 'use ' : ''}${views[command]}` : found));
+  return text.replace(' with `--accept not-passed`', '').replace(listing, (found, run, command) => {
+    const view = command && viewOf(command);
+    return view ? `${run ? 'use ' : ''}${view}` : found;
+  });
 }
 
 /** Whole commands and quoted values are matched too, so that the options in them stay. */
