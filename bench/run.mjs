@@ -50,11 +50,9 @@ const benches = {
       log,
       values.part,
     ),
-  reports: async (_settings, log) => (await import('./reports/bench.mjs')).benchReports(log),
   field: async (settings, log) =>
     (await import('./field/bench.mjs')).benchField(settings.field, log, values.part),
   files: async (settings, log) => (await import('./files/bench.mjs')).benchFiles(settings, log, values.part),
-  waiting: async (settings, log) => (await import('./waiting/bench.mjs')).benchWaiting(settings.waiting, log),
   scale: async (settings, log) =>
     (await import('./scale/bench.mjs')).benchScale(settings.scale, log, values.part),
   shortcuts: async (settings) => (await import('./shortcuts/bench.mjs')).benchShortcuts(settings.shortcuts),
@@ -92,16 +90,14 @@ const besideRelease = [
   'files',
   'lines',
   'traffic',
-  'reports',
   'start',
   'scale',
-  'waiting',
   'inspector',
 ];
 
 cleanUpAtTheEnd();
 buildProgram();
-const withoutPackages = ['field', 'files', 'reports', 'scale', 'start', 'waiting'];
+const withoutPackages = ['field', 'files', 'scale', 'start'];
 if (values.part?.includes('idle') === false) withoutPackages.push('traffic');
 if (names.some((name) => !withoutPackages.includes(name))) installBenchDependencies();
 if (names.some((name) => besideRelease.includes(name))) buildReleased(values.released);

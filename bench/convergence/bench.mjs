@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import { publish, restartLast, startCluster, stopCluster } from '../group/cluster.mjs';
-import { builds, released } from '../lib/builds.mjs';
+import { builds, noWorse, released } from '../lib/builds.mjs';
 import { seededRandom } from '../lib/random.mjs';
 import { figure } from '../lib/report.mjs';
 import { median } from '../lib/statistics.mjs';
@@ -13,10 +13,10 @@ import { openNamespace, whyNoNamespace } from '../network/namespace.mjs';
 import { groupsTable } from './groups-table.mjs';
 
 /** What grove's median may be at most, as a share of another system's, by group size. */
-const buildsRatiosMax = { [released]: { 16: 1.05, 50: 1.05 } };
+const buildsRatiosMax = { [released]: { 16: noWorse, 50: noWorse } };
 const ratiosMax = { gossipsub: { 3: 1.4, 16: 0.75, 50: 0.5 }, ...buildsRatiosMax };
 const lossyRatiosMax = { gossipsub: { 16: 0.7 } };
-const appsRatiosMax = { [released]: { 16: 1 } };
+const appsRatiosMax = { [released]: { 16: noWorse } };
 
 /** `settings` are those of the group and of this bench. Returns a section of the report. */
 export async function benchConvergence(settings, log, parts = []) {

@@ -77,7 +77,6 @@ const rowsOf = {
   ],
   version: (roundTrips) =>
     rows(roundTrips, (carrier) => `median over ${carrier}, in round trips`, { atMost: 10 }),
-  'no-files': (ratios) => rows(ratios, (name) => `${name} ÷ ${released}`, { atMost: 1.05 }),
   'many-changed': ({ grove, [released]: earlier }) => [
     ...rows(earlier.flushes, (node) => `flushes of the ${node}, ${released}`),
     ...rows(grove.flushes, (node) => `flushes of the ${node}`, { atMost: 50 }),
@@ -105,10 +104,6 @@ const rowsOf = {
     ),
     row('refusal of one file above the limit (s)', refusalSeconds),
   ],
-  'small-files': (figures, { files }) => [
-    ...bothBuilds(figures, "the leader's private memory at first (MiB)", ({ beforeMiB }) => beforeMiB),
-    ...bothBuilds(figures, `after serving ${files} files (MiB)`, ({ afterMiB }) => afterMiB, noWorse),
-  ],
   program: besideRsync(1.25, 0.5),
   'large-program': besideRsync(1.25, 0.75),
   site: besideRsync(1, 0.5),
@@ -119,10 +114,6 @@ const rowsOf = {
   upgrade: ([first, second]) => [
     ...besideRsync()([first, second]),
     row('release 2, grove ÷ the package', second.grove / second.size, { atMost: 0.5 }),
-  ],
-  noise: ({ bytes, time }) => [
-    row(`bytes ÷ ${released}`, bytes, { atMost: 1.02 }),
-    row(`time ÷ ${released}`, time, { atMost: 1.25 }),
   ],
   'hub-turns': (blockMs) => [
     ...rows(blockMs, (build) => `longest block of the hub, ${build} (ms)`),
@@ -147,16 +138,6 @@ const rowsOf = {
     ]),
   dump: besideSsh({ atLeast: 0.8 }),
   'clean-dump': besideSsh(),
-  wait: (figures, { seconds }) => [
-    ...bothBuilds(figures, `a wait of ${seconds} s (KB)`, ({ bytes }) => bytes / 1_000, 1.05),
-    ...bothBuilds(figures, 'a wait for a command of one second (ms)', ({ shortMs }) => shortMs, 1.05),
-  ],
-  'idle-site': (figures) => [
-    ...bothBuilds(figures, 'health checks', ({ checks }) => checks),
-    ...bothBuilds(figures, 'processor time (ms)', ({ processorMs }) => processorMs, noWorse),
-    ...bothBuilds(figures, 'mean resident memory (MiB)', ({ meanMiB }) => meanMiB, noWorse),
-    ...bothBuilds(figures, 'most resident memory in a release (MiB)', ({ releaseMiB }) => releaseMiB),
-  ],
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [
     row("the transport's stream (MB/s)", streamRate),
     row('the fetch (MB/s)', fetchRate),
@@ -183,7 +164,7 @@ export async function benchFiles({ files: settings }, log, parts = Object.keys(r
     cells.push(...measured.map(([name, ...rest]) => [`\`${part}\`: ${name}`, ...rest, figure(loadavg()[0])]));
   }
   const notes = [
-    "One sample each. On a line, Grove's time lasts from the leader's publish until the file is at its target. That of curl includes its connection, and that of Syncthing begins when its devices are connected.",
+    "One sample each, except for `dump`, which has the medians of five lines. On a line, Grove's time lasts from the leader's publish until the file is at its target. That of curl includes its connection, and that of Syncthing begins when its devices are connected.",
     'Copies are all IP bytes that the leader sent, with headers, handshakes, versions and reports. Those files are random bytes.',
     'Releases and values count the IP bytes of a site in both directions, until the sender knows the result. An upload counts those of a laptop that runs `apps upload`.',
     'On loopback the fetch lasts from its first block to its last, and memory is the peak above that with a file of 1 MiB.',

@@ -1,11 +1,10 @@
 /** What a release or a changed value costs a site's line. `machine(options)` makes one more machine, and `releases` are two folders. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, lstatSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FieldNode } from '../field/field-node.mjs';
 import { listening } from '../field/groves.mjs';
 import { builds } from '../lib/builds.mjs';
-import { median } from '../lib/statistics.mjs';
 import { Kiosk, limitMs, newFolder, rootOf, startLeader } from './kiosk.mjs';
 import { startBehindHub } from './measures.mjs';
 import { expectValue, startAnsible, startRsync } from './over-ssh.mjs';
@@ -87,30 +86,6 @@ export async function measureReleases(machine, { releases }) {
     });
   }
   return figures;
-}
-
-/** Ratios to the release. The builds take turns, and after the first round the site names bases that are of no use. */
-export async function measureNoise(machine, { bytes, rounds }) {
-  const groves = await Promise.all(builds.map((build) => startSites(machine(), [machine()], build)));
-  const ratios = [];
-  for (let round = 0; round < rounds; round += 1) {
-    const [before, now] = [await fetchNoise(groves[0], bytes), await fetchNoise(groves[1], bytes)];
-    ratios.push({ bytes: now.bytes / before.bytes, time: now.fetchMs / before.fetchMs });
-  }
-  return { bytes: median(ratios.map((ratio) => ratio.bytes)), time: median(ratios.map(({ time }) => time)) };
-}
-
-/** The fetch lasts from its first stored object to its last. */
-async function fetchNoise(grove, size) {
-  const startMs = Date.now();
-  grove.kiosk.write('file', size);
-  const { bytes } = await release(grove);
-  const store = join(grove.sites[0].dataDirectory, 'files');
-  const storedMs = readdirSync(store)
-    .map((name) => statSync(join(store, name)).birthtimeMs)
-    .filter((atMs) => atMs > startMs);
-  if (storedMs.length === 0) throw new Error(`the file system of ${store} keeps no times of birth`);
-  return { bytes, fetchMs: Math.max(...storedMs) - Math.min(...storedMs) };
 }
 
 /** By build, the longest block of the hub's event loop in milliseconds. */

@@ -5,24 +5,28 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { FieldNode } from '../field/field-node.mjs';
+import { median } from '../lib/statistics.mjs';
+import { startActivator } from './activator.mjs';
 import { joinAll, Kiosk, newFolder, rootOf, startLeader } from './kiosk.mjs';
 import { carrierFlags, farPair } from './measures.mjs';
 import { startServers } from './over-ssh.mjs';
-import { startActivator } from './resting.mjs';
 
 const words =
   'blood pressure normal raised follow-up in two weeks cough fever referred to the hospital no change'.split(
     ' ',
   );
 
-/** For each direction and subject: the seconds of the whole command, and the site's IP bytes. */
-export async function measureDump(machine, { bytes }) {
+/** For each direction and subject: the seconds of the whole command, and the site's IP bytes. Each is the median of `lines` transfers. */
+export async function measureDump(machine, { bytes, lines }) {
   const dump = join(newFolder(), 'records.sql');
   writeFileSync(dump, dumpOf(bytes));
-  const subjects = { ssh: await startSsh(farPair(machine)) };
-  for (const [carrier, flags] of Object.entries(carrierFlags))
-    subjects[carrier] = await startRun(farPair(machine), flags);
-  const figures = { dump: {}, restore: {} };
+  const subjects = [];
+  for (let line = 0; line < lines; line += 1) {
+    subjects.push(['ssh', await startSsh(farPair(machine))]);
+    for (const [carrier, flags] of Object.entries(carrierFlags))
+      subjects.push([carrier, await startRun(farPair(machine), flags)]);
+  }
+  const samples = [];
   const measure = async ([subject, { near, far, prefix }]) => {
     const copy = join(newFolder(), 'copy');
     const scripts = {
@@ -36,13 +40,23 @@ export async function measureDump(machine, { bytes }) {
       const [program, ...rest] = [...near.enter, 'sh', '-c', script, 'sh', ...prefix];
       await promisify(execFile)(program, rest);
       const seconds = (performance.now() - startMs) / 1_000;
-      figures[direction][subject] = { seconds, bytes: lineBytes() - before };
+      samples.push({ direction, subject, seconds, bytes: lineBytes() - before });
       if (!readFileSync(copy).equals(readFileSync(dump)))
         throw new Error(`${subject} has changed the ${direction}`);
     }
   };
-  await Promise.all(Object.entries(subjects).map(measure));
-  return figures;
+  await Promise.all(subjects.map(measure));
+  return { dump: mediansOf(samples, 'dump'), restore: mediansOf(samples, 'restore') };
+}
+
+function mediansOf(samples, direction) {
+  const medians = {};
+  for (const subject of ['ssh', ...Object.keys(carrierFlags)]) {
+    const own = samples.filter((one) => one.direction === direction && one.subject === subject);
+    const [seconds, bytes] = [own.map((one) => one.seconds), own.map((one) => one.bytes)];
+    medians[subject] = { seconds: median(seconds), bytes: median(bytes), allSeconds: seconds };
+  }
+  return medians;
 }
 
 async function startRun([near, far], flags) {
@@ -51,7 +65,7 @@ async function startRun([near, far], flags) {
   const [leader, site] = [await startLeader(near), new FieldNode(far, false, { env })];
   await site.ask(...commands.trust);
   writeFileSync(join(folder, 'allow-run'), '');
-  await startActivator('grove', env);
+  await startActivator(env);
   await joinAll(leader, [site], flags);
   const ctl = [process.execPath, join(rootOf('grove'), 'dist/src/cli/seedling-ctl.cjs')];
   const options = ['--data-dir', leader.dataDirectory, '--on', site.fingerprint, '--key', key];

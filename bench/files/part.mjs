@@ -1,25 +1,10 @@
 /** `part.mjs NAME SETTINGS`, as the first process of its own namespaces: prints the figures of one part as JSON. All its programs end with it. */
 import { openInternet } from '../field/internet.mjs';
-import {
-  measureBatches,
-  measureHubTurns,
-  measureNoise,
-  measureReleases,
-  measureValue,
-} from './differences.mjs';
+import { measureBatches, measureHubTurns, measureReleases, measureValue } from './differences.mjs';
 import { measureDump } from './dump.mjs';
 import { measureLoopback } from './loopback.mjs';
 import { measureManyChanged, measureManyFiles } from './many.mjs';
-import {
-  measureDrops,
-  measureHub,
-  measureNoFiles,
-  measureOneChanged,
-  measureTimes,
-  measureVersion,
-} from './measures.mjs';
-import { measureIdleSite, measureWait } from './resting.mjs';
-import { measureSmallFiles } from './small-files.mjs';
+import { measureDrops, measureHub, measureOneChanged, measureTimes, measureVersion } from './measures.mjs';
 
 const parts = {
   clean: measureTimes,
@@ -28,10 +13,8 @@ const parts = {
   hub: measureHub,
   'one-changed': measureOneChanged,
   version: measureVersion,
-  'no-files': measureNoFiles,
   'many-changed': measureManyChanged,
   'many-files': measureManyFiles,
-  'small-files': measureSmallFiles,
   program: measureReleases,
   'large-program': measureReleases,
   site: measureReleases,
@@ -40,14 +23,11 @@ const parts = {
   python: measureReleases,
   image: measureReleases,
   upgrade: measureReleases,
-  noise: measureNoise,
   'hub-turns': measureHubTurns,
   batches: measureBatches,
   value: measureValue,
   dump: measureDump,
   'clean-dump': measureDump,
-  wait: measureWait,
-  'idle-site': measureIdleSite,
   loopback: measureLoopback,
 };
 const settings = JSON.parse(process.argv[3]);

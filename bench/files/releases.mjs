@@ -82,9 +82,8 @@ const makers = {
   },
 };
 
-/** Returns the two folders, or one for the kind `package`. */
+/** Returns the two folders. */
 export function releasesOf(kind) {
-  if (kind === 'package') return [ownPackage(1)];
   return [0, 1].map((number) => {
     if (kind === 'upgrade') return ownPackage(number + 1);
     const [folder, unfinished] = [join(cache, `${kind}-${number}`), join(cache, `${kind}-unfinished`)];

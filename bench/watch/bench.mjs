@@ -1,7 +1,7 @@
 /** From one program's call to the last of four watching programs: Grove's library, its release, etcd and NATS, on loopback and on a bad line. */
 import { spawnSync } from 'node:child_process';
 import { publish, startCluster, stopCluster } from '../group/cluster.mjs';
-import { builds, released } from '../lib/builds.mjs';
+import { builds, noWorse, released } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { median, quantile } from '../lib/statistics.mjs';
 import { sleep } from '../lib/time.mjs';
@@ -18,7 +18,7 @@ export async function benchWatch({ loopback, line, ...settings }, log, parts = [
   if (parts.includes('loopback')) {
     log('watch: loopback');
     data.loopback = await measureInTurn({ ...settings, ...loopback });
-    tables.push(tableOf('loopback', data.loopback, 1.05));
+    tables.push(tableOf('loopback', data.loopback, noWorse));
   }
   if (parts.includes('line')) {
     log('watch: the line');
