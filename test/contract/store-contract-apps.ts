@@ -237,7 +237,9 @@ export function operations(store: () => DeployStore): void {
   // g[verify actuation.held]
   it('that an operator cancelled leaves the app held until something is run for it', () => {
     const id = begun();
-    store().apps.finishOperation({ ...ending, id, state: 'failed', detail: 'cancelled', held: 'cancelled' });
+    const phase = { is: 'stopped', why: 'cancelled', resumes: { is: 'settled' } } as const;
+    const failure = { step: 'on_change', message: 'cancelled', exitCode: null } as const;
+    store().apps.finishOperation({ ...ending, id, state: 'failed', safety: { phase, failure } });
     expect(store().apps.app('web')).toMatchObject({
       phase: { is: 'stopped', why: 'cancelled' },
       lastError: 'cancelled',

@@ -1,6 +1,5 @@
 /** Runs local apps: their commands, rendered files, signals, restarts and secrets. */
 
-export type { ClosableChanges } from './changes/app-changes.ts';
 export * from './definitions/app-signers.ts';
 export { assignedDefinition, followedBy, windowOfApp } from './definitions/assigned-definitions.ts';
 export * from './definitions/check-apps.ts';
@@ -44,6 +43,7 @@ export { killLeftovers, runsCommand } from './host/leftover-processes.ts';
 export { proxyVariables } from './host/proxy-variables.ts';
 export { comparedTexts } from './host/render-file.ts';
 export { ownFiles, type TargetFiles, type WantedFile } from './host/replace-file.ts';
+export type { Environment } from './host/scrubbed-environment.ts';
 export { pathsOf, sharesAmong, waitForShares } from './host/shares.ts';
 export { readIfThere } from './host/state-files.ts';
 export { systemCalls } from './host/system-calls.ts';

@@ -20,14 +20,14 @@ import {
   syncDirectory,
   withSafePath,
 } from '../../files/index.ts';
-import { parseDefinitionFile, rewriteTemplateFiles } from '../apps/index.ts';
+import { type Environment, parseDefinitionFile, rewriteTemplateFiles } from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../apps/rules/index.ts';
 import { ownUsers } from './accounts.ts';
 import { helperDirectoryDefault } from './helper.ts';
 import { InstalledAppsReader, systemAppsDirectory } from './installed-apps.ts';
 import { NotedOwners, ownersIn } from './noted-owners.ts';
 import { pathProblem } from './trusted-paths.ts';
-import { type Environment, judgeSystemApp } from './user-changes.ts';
+import { judgeSystemApp } from './user-changes.ts';
 
 /** A change of the directory that waits for the node's word. */
 export interface Installation {

@@ -3,12 +3,16 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileReason, isCode, readTextFile } from '../../files/index.ts';
 import { describeProblems } from '../../text/yaml/index.ts';
-import { anchorTemplates, type DefinitionFile, parseDefinitionFile } from '../apps/index.ts';
+import {
+  anchorTemplates,
+  type DefinitionFile,
+  type Environment,
+  parseDefinitionFile,
+} from '../apps/index.ts';
 import { type AppDefinition, appsMax, definitionFileBytesMax } from '../apps/rules/index.ts';
 import { ownUsers } from './accounts.ts';
 import type { DescribedApps } from './calls.ts';
 import { pathProblem } from './trusted-paths.ts';
-import type { Environment } from './user-changes.ts';
 
 export interface InstalledApps extends Pick<DescribedApps, 'problems'> {
   readonly apps: readonly { readonly path: string; readonly definition: AppDefinition }[];

@@ -22,6 +22,7 @@ import {
   appDefinitionSchema,
   appSignersPath,
   definitionToJson,
+  type Environment,
   listRefusal,
   parseDefinitionFile,
   readAppSigners,
@@ -50,7 +51,7 @@ import {
 import { type AppRequest, callOf, digestOf, type OfferRequest } from './node-requests.ts';
 import type { NotedOwners } from './noted-owners.ts';
 import { pathProblem } from './trusted-paths.ts';
-import { type Environment, judgeSystemApp } from './user-changes.ts';
+import { judgeSystemApp } from './user-changes.ts';
 
 interface SignedAppsOptions {
   /** Only this process's user can write it. */

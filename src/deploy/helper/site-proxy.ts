@@ -5,10 +5,9 @@
 import { existsSync } from 'node:fs';
 import { readTextFile } from '../../files/index.ts';
 import { errorText } from '../../protocol/index.ts';
-import { proxyVariables } from '../apps/index.ts';
+import { type Environment, proxyVariables } from '../apps/index.ts';
 import { ownUsers } from './accounts.ts';
 import { pathProblem } from './trusted-paths.ts';
-import type { Environment } from './user-changes.ts';
 
 const fileBytesMax = 65_536;
 /** `name=value`, perhaps in quotes. As for systemd, a `#` in a value begins no comment. */

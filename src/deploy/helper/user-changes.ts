@@ -13,8 +13,8 @@ import { helperThreadFlag } from '../../heap/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import { assert } from '../../protocol/index.ts';
 import {
-  type ClosableChanges,
   createHookRunner,
+  type Environment,
   followPulse,
   hasPulse,
   KeptFiles,
@@ -31,8 +31,6 @@ import { type NotedOwners, notesBeyond, ownersIn } from './noted-owners.ts';
 import { systemCopiesAt } from './owners-copies.ts';
 import { systemFilesAt } from './owners-files.ts';
 import { type Occasion, untrustedPart, untrustedPath, withPossibleOwner } from './trusted-paths.ts';
-
-export type Environment = { readonly [name: string]: string | undefined };
 
 export interface UserChangesOptions {
   /** For the apps of this process's own user. */
@@ -239,7 +237,7 @@ export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' 
 export function openOwnChanges(options: OwnChangesOptions) {
   const { directory, node, environment, program, added = {}, seals, clock, warn } = options;
   const runner = createHookRunner({ clock, environment, node, added });
-  const changes: ClosableChanges = openAppChanges({
+  const changes = openAppChanges({
     directory,
     ...(seals === undefined ? {} : { seals }),
     runner,

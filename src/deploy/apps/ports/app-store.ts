@@ -185,8 +185,6 @@ type OperationEnd = Pick<
 > & {
   readonly state: 'succeeded' | 'failed';
   readonly at: string;
-  /** Why the operation is not retried without an operator; absent when it is. */
-  readonly held?: string;
   readonly step?: AppStepName;
   /** Takes the place of all that the ending would do to the app, and makes the write durable. */
   readonly safety?: PhaseChange;

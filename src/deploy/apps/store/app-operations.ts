@@ -13,7 +13,7 @@ import type {
   OperationRow,
 } from '../ports/app-store.ts';
 import type { AppPhase } from '../rules/index.ts';
-import { appliedWriter, resumedSql, safetyWriter, stoppedSql } from './app-safety.ts';
+import { appliedWriter, resumedSql, safetyWriter } from './app-safety.ts';
 
 type OperationColumns = Omit<OperationRow, 'changes' | 'actor' | 'restartBegun' | 'checks'> & {
   readonly changes: string;
@@ -134,21 +134,20 @@ function finishing(connection: Writer): AppStore['finishOperation'] {
   );
   const fail = connection.prepare(
     `UPDATE apps SET last_error = @detail, failed_step = @step, failed_exit_code = nullif(@exitCode, 0),
-       phase_json = iif(@why IS NULL, ${resumedSql}, ${stoppedSql})
-     WHERE name = @app`,
+       phase_json = ${resumedSql} WHERE name = @app`,
   );
   const markApplied = appliedWriter(connection);
   const writeSafety = safetyWriter(connection);
 
   return (end) => {
     connection.write(() => {
-      const { id, app, state, detail, held = null, step = null, safety, ...how } = end;
+      const { id, app, state, detail, step = null, safety, ...how } = end;
       const finished = finish.get({ id, app, state, detail, ...how });
       if (finished === undefined) return;
       if (safety !== undefined) writeSafety(app, safety);
       // Values cannot change during an operation, so the app's current values are those that the command received.
       else if (state === 'succeeded') markApplied(app, finished.generation);
-      else fail.run({ app, detail: detail ?? 'failed', why: held, step, exitCode: how.exitCode });
+      else fail.run({ app, detail: detail ?? 'failed', step, exitCode: how.exitCode });
     });
   };
 }

@@ -205,9 +205,8 @@ function acceptWriter(connection: Writer): (app: string) => void {
   };
 }
 
-/** SQL for an app's phase after it is resumed, and after it is stopped for the reason `@why`. */
+/** SQL for an app's phase after it is resumed. */
 export const resumedSql = "iif(phase_json ->> 'is' = 'stopped', phase_json -> 'resumes', phase_json)";
-export const stoppedSql = `json_object('is', 'stopped', 'why', @why, 'resumes', json(${resumedSql}))`;
 
 /** Part of a transaction: the app has the values of this generation, and they are good. */
 export function appliedWriter(connection: Writer): (app: string, generation: number) => void {
