@@ -28,43 +28,25 @@ export interface OperationOutcome
   readonly durationMs: number;
 }
 
-export interface AppResources {
-  /** Operator requests by id. The code that adds an entry also deletes it when the request is settled. */
-  readonly asks: Map<string, KeptAsk>;
-  /** The outcomes of operations by operation id, until they are stored. */
-  readonly outcomes: Map<number, OperationOutcome>;
-  /** The definition files that were not applied; null until they are read after the start. */
-  readonly refused: { files: readonly RefusedFile[] | null };
-  readonly bystanders: Bystanders;
-  readonly fetches: AppFetches;
-  readonly files: FileWatch;
-  readonly health: HealthWatch;
-  readonly healthRecords: HealthRecords;
-  readonly serviceLogs: ServiceLogs;
-  readonly pace: ChangePace;
-  readonly probes: LinkProbes;
-  readonly windows: AppWindows;
-}
+export type AppResources = Readonly<ReturnType<typeof createAppResources>>;
 
-export function createAppResources(
-  ports: DeployPorts,
-  { log, links }: BareResources,
-  sources: NodeSources,
-): AppResources {
-  const pace = new ChangePace(ports);
+export function createAppResources(ports: DeployPorts, { log, links }: BareResources, sources: NodeSources) {
   const healthRecords = new HealthRecords();
   const fetches = new AppFetches(ports, sources);
   return {
     healthRecords,
     serviceLogs: new ServiceLogs({ ports, log }),
     fetches,
-    asks: new Map(),
-    outcomes: new Map(),
-    refused: { files: [] },
+    /** Operator requests by id. The code that adds an entry also deletes it when the request is settled. */
+    asks: new Map<string, KeptAsk>(),
+    /** The outcomes of operations by operation id, until they are stored. */
+    outcomes: new Map<number, OperationOutcome>(),
+    /** The definition files that were not applied; null until they are read after the start. */
+    refused: { files: [] as readonly RefusedFile[] | null },
     bystanders: new Bystanders({ ports, log, healthRecords }),
     files: new FileWatch({ ports, log, fetches }),
     health: new HealthWatch({ ports, log, healthRecords }),
-    pace,
+    pace: new ChangePace(ports),
     windows: new AppWindows(ports, log),
     probes: new LinkProbes(ports, links),
   };

@@ -23,7 +23,6 @@ import {
   operationSteps,
   planChange,
   prepareWords,
-  type SharedTarget,
   secretValuesOf,
   sharedTargets,
   withValues,
@@ -34,29 +33,25 @@ import { isLastGood, runningValues } from './last-good.ts';
 import { mappingsProblem, redefineApp, targetProblem } from './redefine-app.ts';
 
 type FileDifference = AppDifferenceView['files'][number];
+type Preview = Promise<Result<AppPreviewView, Refusal>>;
 
-export interface AppSurvey {
-  difference(row: AppRow): Promise<AppDifferenceView>;
-  preview(definition: AppDefinition): Promise<Result<AppPreviewView, Refusal>>;
-  /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
-  withoutSecrets(row: AppRow, text: string): string;
-  /** The running values of the params whose wanted value differs. Null for none, and for a secret. */
-  runsWith(row: AppRow): AppValues;
-  /** The required params that are set to the empty text. */
-  emptyRequired(row: AppRow): readonly string[];
-  /** Files that several of these apps write. */
-  shared(rows: readonly AppRow[]): readonly SharedTarget[];
-}
+export type AppSurvey = ReturnType<typeof createAppSurvey>;
 
-export function createAppSurvey(ports: DeployPorts): AppSurvey {
+export function createAppSurvey(ports: DeployPorts) {
   return {
-    difference: (row) => differenceOf(ports, row),
-    preview: (definition) => previewOf(ports, definition),
-    // The copy was stored without secrets, unless an earlier release made it.
-    withoutSecrets: (row, text) => hideSecrets(text, knownSecrets({ ports }, readApp({ ports }, row))),
-    runsWith: (row) => runsWith(ports, row),
-    emptyRequired: (row) => emptyRequired(ports, row),
-    shared: (rows) => sharedTargets(definitionsToRun(ports.store.apps, rows), ports.actions.placeOf),
+    difference: (row: AppRow) => differenceOf(ports, row),
+    preview: (definition: AppDefinition) => previewOf(ports, definition),
+    /** A text that somebody wrote into a file of the app, without the secrets that the app has. */
+    withoutSecrets: (row: AppRow, text: string) =>
+      // The copy was stored without secrets, unless an earlier release made it.
+      hideSecrets(text, knownSecrets({ ports }, readApp({ ports }, row))),
+    /** The running values of the params whose wanted value differs. Null for none, and for a secret. */
+    runsWith: (row: AppRow) => runsWith(ports, row),
+    /** The required params that are set to the empty text. */
+    emptyRequired: (row: AppRow) => emptyRequired(ports, row),
+    /** Files that several of these apps write. */
+    shared: (rows: readonly AppRow[]) =>
+      sharedTargets(definitionsToRun(ports.store.apps, rows), ports.actions.placeOf),
   };
 }
 
@@ -96,10 +91,7 @@ function systemctlWords({ action, unit }: AppRestart): string {
 }
 
 // g[impl apps.preview]
-async function previewOf(
-  ports: DeployPorts,
-  definition: AppDefinition,
-): Promise<Result<AppPreviewView, Refusal>> {
+async function previewOf(ports: DeployPorts, definition: AppDefinition): Preview {
   const app = definition.name;
   const row = ports.store.apps.app(app);
   if (row === null) return previewNew(ports, definition);
@@ -136,10 +128,7 @@ async function previewOf(
   };
 }
 
-async function previewNew(
-  ports: DeployPorts,
-  definition: AppDefinition,
-): Promise<Result<AppPreviewView, Refusal>> {
+async function previewNew(ports: DeployPorts, definition: AppDefinition): Preview {
   const follows = Object.entries(definition.follow ?? {});
   const refusal = targetProblem({ ports }, definition) ?? mappingsProblem({ ports }, follows.length);
   if (refusal !== null) return { ok: false, reason: refusal };

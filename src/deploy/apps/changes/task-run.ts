@@ -165,11 +165,9 @@ export class TaskRun {
   isPackageBroken = false;
   /** Part of the task's outcome. Written by `package-changes.ts`. */
   notUndone: string | null = null;
-  readonly #id: string;
-  readonly #knownSecrets: readonly string[];
+  readonly #task: AppTask;
   readonly #begins: Begins;
   readonly #commandSucceeded: () => void;
-  readonly #readObject: AppTask['readObject'];
   #secrets: readonly string[] | null;
   #isTouched = false;
   #copies: AppCopies | undefined;
@@ -190,18 +188,16 @@ export class TaskRun {
     begins: Begins = () => null,
     commandSucceeded = () => {},
   ) {
-    const { id, definition, knownSecrets = [] } = task;
+    const { definition } = task;
     this.parts = parts;
+    this.#task = task;
     this.definition = definition;
     this.filesOfOthers = task.filesOfOthers ?? [];
     this.formerOwners = task.formerOwners ?? [];
     this.keepsObjects = task.keepsObjects === true;
-    this.#secrets = definition.params.some(({ secret }) => secret) ? null : knownSecrets;
-    this.#id = id;
-    this.#knownSecrets = knownSecrets;
+    this.#secrets = definition.params.some(({ secret }) => secret) ? null : (task.knownSecrets ?? []);
     this.#begins = begins;
     this.#commandSucceeded = commandSucceeded;
-    this.#readObject = task.readObject;
     // Only signed apps have a ledger.
     this.ledger = new TaskLedger(definition.signed && parts.ledger, definition.name, (use) =>
       this.withNotes(use),
@@ -239,7 +235,7 @@ export class TaskRun {
 
   /** The unverified bytes of an object. Null when the node lacks it, or the task has been stopped. */
   *readObject(sha256: string): Steps<Uint8Array | null> {
-    const read = this.#readObject;
+    const read = this.#task.readObject;
     if (read === undefined || this.#isStopped) return null;
     return yield* wait<Uint8Array | null>((resume) => {
       const end = (bytes: Uint8Array | null = null) => {
@@ -267,7 +263,7 @@ export class TaskRun {
   }
 
   get runIds(): readonly string[] {
-    return runIdsOf({ id: this.#id, definition: this.definition });
+    return runIdsOf(this.#task);
   }
 
   /** The failure of a step that is not begun because the task was stopped; null while it goes on. */
@@ -277,7 +273,7 @@ export class TaskRun {
 
   /** From now on these values are hidden in the output of commands and in copies of files. */
   noteSecrets(news: HookNews): HookNews {
-    this.#secrets = [...(this.secrets ?? this.#knownSecrets), ...secretsIn(this.definition, news)];
+    this.#secrets = [...(this.secrets ?? this.#task.knownSecrets ?? []), ...secretsIn(this.definition, news)];
     return news;
   }
 
@@ -420,7 +416,7 @@ export class TaskRun {
     const timeoutMs = runsOnce ? flushTimeoutMs : stepTimeoutMs;
     // Also after a stop: a command that has succeeded all the same must not run again.
     const flushed = yield* this.#cancellable<ActionOutcome<null>>((resume) =>
-      this.parts.actions.flushDisks({ id: this.#id, timeoutMs }, resume),
+      this.parts.actions.flushDisks({ id: this.#task.id, timeoutMs }, resume),
     );
     if (flushed === null) return { step, message: stoppedMessage };
     if (flushed.ok) return null;
@@ -434,7 +430,7 @@ export class TaskRun {
   /** Runs a check or the health check, and lists it under `name` with its own output. */
   *check(name: string, step: 'check' | 'confirm', command: AppCommand, news: HookNews): Ending {
     const before = this.#output;
-    this.#exit = { exitCode: null, signal: null };
+    this.noteExit();
     const what = step === 'check' ? `the ${name}` : 'the command of confirm';
     const failure = yield* this.command(step, command, { ...news, operation: step }, what);
     const output = this.#output.slice(before.length);
@@ -458,7 +454,7 @@ export class TaskRun {
   /** Runs a check that is no part of the outcome. */
   *checkQuietly(command: AppCommand, news: HookNews): Steps<QuietCheck> {
     const [output, exit] = [this.#output, this.#exit];
-    this.#exit = { exitCode: null, signal: null };
+    this.noteExit();
     const failure = yield* this.command('check', command, { ...news, operation: 'check' });
     const { exitCode, signal } = this.#exit;
     [this.#output, this.#exit] = [output, exit];
@@ -475,7 +471,7 @@ export class TaskRun {
     const { command, timeout_ms, working_directory, proxy, user } = asked;
     const ofValues = news.operation === 'diagnose' ? [] : secretsIn(this.definition, news);
     const end = yield* this.execute({
-      id: step === 'check' ? `${this.#id}-check` : this.#id,
+      id: step === 'check' ? `${this.#task.id}-check` : this.#task.id,
       command,
       environment: hookEnvironment(news),
       stdin: new TextEncoder().encode(hookInput(news)),
@@ -503,13 +499,13 @@ export class TaskRun {
     program: Pick<HookRun, 'command' | 'timeoutMs'> & Partial<HookRun>,
   ): Steps<HookEnd | HookStartFailure | typeof stoppedProgram> {
     const run = {
-      id: this.#id,
+      id: this.#task.id,
       environment: {},
       stdin: new Uint8Array(),
       workingDirectory: null,
       ...(this.definition.user === undefined ? {} : { umask: systemUmask }),
       ...program,
-      secrets: [...(this.secrets ?? this.#knownSecrets), ...(program.secrets ?? [])],
+      secrets: [...(this.secrets ?? this.#task.knownSecrets ?? []), ...(program.secrets ?? [])],
     };
     const end = yield* this.#program<HookEnd | HookStartFailure>((resume) =>
       this.parts.runner.run(run, { started: () => {}, cannotStart: resume, ended: resume }),
@@ -521,7 +517,7 @@ export class TaskRun {
   *unit(remembers: boolean): Steps<UnitRunState> {
     const unit = runningUnit(this.definition);
     if (unit === null) return 'unknown';
-    const request = { id: `${this.#id}-unit`, unit, wasRunning: this.known(unit) !== null };
+    const request = { id: `${this.#task.id}-unit`, unit, wasRunning: this.known(unit) !== null };
     const outcome = yield* this.#program<ActionOutcome<UnitRunState>>((resume) =>
       this.parts.actions.compareUnit(request, resume),
     );
@@ -534,7 +530,7 @@ export class TaskRun {
   /** Stops the units whose files are about to be deleted. */
   *stopUnits(files: readonly string[]): Ending {
     const outcome = yield* this.#program<ActionOutcome<readonly string[]>>((resume) =>
-      this.parts.actions.stopUnits({ id: `${this.#id}-restart`, files }, resume),
+      this.parts.actions.stopUnits({ id: `${this.#task.id}-restart`, files }, resume),
     );
     // A stop that failed or was cut short may have ended a service too.
     if (outcome?.ok !== true || outcome.result.length > 0) this.touch();
@@ -552,7 +548,7 @@ export class TaskRun {
     const { restart } = this.definition;
     if (restart === null) return null;
     const outcome = yield* this.#program<ActionOutcome<string | null>>((resume) =>
-      this.parts.actions.unitInvocation({ id: `${this.#id}-unit`, unit: restart.unit }, resume),
+      this.parts.actions.unitInvocation({ id: `${this.#task.id}-unit`, unit: restart.unit }, resume),
     );
     return outcome?.ok === true ? outcome.result : null;
   }
@@ -598,7 +594,7 @@ export class TaskRun {
   /** `unit` null: the app has written a unit's file. systemd is not asked then, because it goes by times, and a clock can be wrong. */
   *#reloadUnits(unit: string | null): Ending {
     const outcome = yield* this.#program<ActionOutcome<null>>((resume) =>
-      this.parts.actions.reloadUnits({ id: `${this.#id}-restart`, unit }, resume),
+      this.parts.actions.reloadUnits({ id: `${this.#task.id}-restart`, unit }, resume),
     );
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
     if (outcome.ok || unit === null || outcome.failure.mayLackRights !== true)
@@ -617,7 +613,7 @@ export class TaskRun {
     const restart =
       hasNewUnit && asked.action === 'reload-or-restart' ? { ...asked, action: 'restart' as const } : asked;
     const outcome = yield* this.#program<ActionOutcome<HookEnd>>((resume) =>
-      this.parts.actions.restartUnit({ id: `${this.#id}-restart`, restart }, resume),
+      this.parts.actions.restartUnit({ id: `${this.#task.id}-restart`, restart }, resume),
     );
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
     // A process that has only reloaded is not replaced, and its lines have the error.

@@ -13,7 +13,7 @@ import { showingValue, withHint } from '../../../text/index.ts';
 import { sourcePathProblem } from '../../files/rules/manifest.ts';
 import { readSourcePin } from '../../files/rules/source-pins.ts';
 import { pathMatcher, pathPatternProblem } from '../patterns/index.ts';
-import type { AppConfirm, AppRender, AppRestartAction, AppSignalName } from '../rules/app-types.ts';
+import { type AppConfirm, type AppRender, appSignalNames, restartActions } from '../rules/app-types.ts';
 import {
   answerProblem,
   aptTextCharactersMax,
@@ -48,22 +48,6 @@ import {
   unitCharactersMax,
   userCharactersMax,
 } from '../rules/index.ts';
-
-const signals = [
-  'SIGHUP',
-  'SIGINT',
-  'SIGQUIT',
-  'SIGTERM',
-  'SIGUSR1',
-  'SIGUSR2',
-  'SIGWINCH',
-] as const satisfies readonly AppSignalName[];
-const restartActions = [
-  'restart',
-  'reload',
-  'reload-or-restart',
-  'try-restart',
-] as const satisfies readonly AppRestartAction[];
 
 /** In a request a number has lost its spelling, so it is refused: `0640` would arrive as 640. A file keeps the spelling. */
 export const text = z
@@ -385,7 +369,7 @@ export const signalField = z.strictObject(
     pid_file: path,
     signal: z.preprocess(
       (given) => (typeof given === 'string' ? given.toUpperCase().replace(/^(?!SIG)/, 'SIG') : given),
-      z.enum(signals, `must be one of ${signals.join(', ')}`).default('SIGHUP'),
+      z.enum(appSignalNames, `must be one of ${appSignalNames.join(', ')}`).default('SIGHUP'),
     ),
     process_name: text
       .refine(

@@ -136,24 +136,9 @@ export type AppMachineEvent =
 
 export type AppStep = Step<AppContext, AppToApps>;
 
-export function initialAppContext(seed: AppSeed): AppContext {
-  const { app, installed, attempts, work, installAgain, failed, leftovers } = seed;
-  return {
-    app,
-    installed,
-    attempts,
-    work,
-    installAgain,
-    failed,
-    request: null,
-    operation: null,
-    timedPhase: null,
-    waitMs: null,
-    verdict: null,
-    leftovers,
-    heard: {},
-    unfinished: seed.unfinished ?? null,
-  };
+export function initialAppContext({ phase: _phase, unfinished, ...seed }: AppSeed): AppContext {
+  const idle = { request: null, operation: null, timedPhase: null, waitMs: null, verdict: null };
+  return { ...seed, ...idle, heard: {}, unfinished: unfinished ?? null };
 }
 
 export function settled(

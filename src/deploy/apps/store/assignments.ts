@@ -31,15 +31,9 @@ export const assignedTexts = memoized((rows: readonly ParamRow[]): readonly Assi
   }),
 );
 
-export function assignmentsTable(connection: Writer, sources: AssignmentSources): Declared<AssignmentStore> {
-  return { ...reads(readAssignments(connection, sources)), ...writeAssignments(connection, sources) };
-}
-
 // g[impl signed.waiting] g[impl signed.kept-outside]
-function readAssignments(
-  connection: Writer,
-  { assigned }: AssignmentSources,
-): Pick<AssignmentStore, 'all' | 'of' | 'hasAssigned'> {
+export function assignmentsTable(connection: Writer, sources: AssignmentSources): Declared<AssignmentStore> {
+  const { assigned, insertApp, deleteApp, markMissed } = sources;
   const signedApps = connection.prepare<{ readonly app: string }>(
     `SELECT name AS app FROM apps WHERE signed_value IS NOT NULL AND EXISTS (SELECT 1 FROM grove_membership)
      ORDER BY name`,
@@ -48,39 +42,6 @@ function readAssignments(
   const answered = connection.prepare<{ readonly json: string }>(
     'SELECT answer_json AS json FROM app_offers WHERE app_name = @app AND seq = @seq AND value = @value',
   );
-
-  function assignmentOf(text: AssignedText): Assignment {
-    if (taken.get(text.app, text.value) !== undefined) return { ...text, is: 'taken' };
-    const row = answered.get({ ...text });
-    if (row === undefined) return { ...text, is: 'offered' };
-    const answer = parseJson<OfferAnswer | 'equal'>(row.json, connection.path);
-    if (answer === 'equal') return { ...text, is: 'equal' };
-    return answer.ok
-      ? { ...text, is: 'accepted', definition: answer.value }
-      : { ...text, is: 'refused', refusal: answer.reason };
-  }
-
-  const withdrawn = () =>
-    signedApps
-      .all()
-      .flatMap(({ app }): Assignment[] =>
-        assigned().some((text) => text.app === app) ? [] : [{ app, is: 'withdrawn' }],
-      );
-
-  return {
-    hasAssigned: () => assigned().length > 0,
-    all: () => [...assigned().map(assignmentOf), ...withdrawn()],
-    of: (app) => {
-      const text = assigned().find((one) => one.app === app);
-      return text === undefined ? (withdrawn().find((one) => one.app === app) ?? null) : assignmentOf(text);
-    },
-  };
-}
-
-function writeAssignments(
-  connection: Writer,
-  { assigned, insertApp, deleteApp, markMissed }: AssignmentSources,
-): Declared<Omit<AssignmentStore, 'all' | 'of' | 'hasAssigned'>> {
   const answer = connection.prepare(
     'INSERT OR REPLACE INTO app_offers (app_name, value, seq, answer_json) VALUES (?, ?, ?, ?)',
   );
@@ -110,8 +71,32 @@ function writeAssignments(
   const dropOne = connection.prepare('DELETE FROM app_left_values WHERE app_name = ? AND name = ?');
   const dropAll = connection.prepare('DELETE FROM app_left_values WHERE app_name = ?');
 
+  function assignmentOf(text: AssignedText): Assignment {
+    if (taken.get(text.app, text.value) !== undefined) return { ...text, is: 'taken' };
+    const row = answered.get({ ...text });
+    if (row === undefined) return { ...text, is: 'offered' };
+    const answer = parseJson<OfferAnswer | 'equal'>(row.json, connection.path);
+    if (answer === 'equal') return { ...text, is: 'equal' };
+    return answer.ok
+      ? { ...text, is: 'accepted', definition: answer.value }
+      : { ...text, is: 'refused', refusal: answer.reason };
+  }
+
+  const withdrawn = () =>
+    signedApps
+      .all()
+      .flatMap(({ app }): Assignment[] =>
+        assigned().some((text) => text.app === app) ? [] : [{ app, is: 'withdrawn' }],
+      );
+
   return {
     ...reads({
+      hasAssigned: () => assigned().length > 0,
+      all: () => [...assigned().map(assignmentOf), ...withdrawn()],
+      of: (app: string) => {
+        const text = assigned().find((one) => one.app === app);
+        return text === undefined ? (withdrawn().find((one) => one.app === app) ?? null) : assignmentOf(text);
+      },
       leftValues: (app: string) => left.all(app).map((row) => ({ ...row, isSecret: row.isSecret === 1 })),
     }),
     noteAnswer: write('plain', ({ app, value, seq }, given) =>

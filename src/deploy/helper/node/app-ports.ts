@@ -3,7 +3,6 @@
 import { resolve } from 'node:path';
 import { openSecretBox } from '../../../keys/secret-box/index.ts';
 import type { NodeLog } from '../../../ports/index.ts';
-import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { beFirstProcess } from '../../apps/host/first-process.ts';
 import { createAppActions, createHookRunner, KeptFiles, openAppChanges } from '../../apps/index.ts';
 import type { FileSeals } from '../../ports.ts';
@@ -15,21 +14,14 @@ import { helperProgram, SystemApps, type SystemAppsOptions } from './system-apps
 /** Names the data directory for `seedling-ctl` when a command of an app runs it. */
 const dataDirectoryVariable = 'SEEDLING_DATA_DIR';
 
-export interface AppPorts {
-  readonly ports: Pick<DeployPorts, 'runner' | 'actions' | 'secrets' | 'verifier' | 'changes'>;
-  /** What people had written into files that apps write. */
-  readonly kept: KeptFiles;
-  readonly system: SystemApps;
-  /** Resolves when no command of an app runs any more. */
-  close(): Promise<void>;
-}
+export type AppPorts = ReturnType<typeof createAppPorts>;
 
 interface AppPortsOptions extends Omit<SystemAppsOptions, 'local' | 'shares' | 'warn'> {
   readonly log: NodeLog;
   readonly seals?: FileSeals;
 }
 
-export function createAppPorts(options: AppPortsOptions): AppPorts {
+export function createAppPorts(options: AppPortsOptions) {
   const { dataDir, fingerprint, log, clock, environment, seals } = options;
   const added = { [dataDirectoryVariable]: resolve(dataDir) };
   const runner = createHookRunner({ clock, environment, node: fingerprint, added });
@@ -60,8 +52,10 @@ export function createAppPorts(options: AppPortsOptions): AppPorts {
       verifier: system.verifier,
       secrets: openSecretBox(dataDir),
     },
+    /** What people had written into files that apps write. */
     kept,
     system,
+    /** Resolves when no command of an app runs any more. */
     close: async () => {
       await system.close();
       await new Promise<void>((resolve) => changes.close(resolve));
