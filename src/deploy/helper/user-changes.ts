@@ -12,6 +12,7 @@ import { fileReason, userName } from '../../files/index.ts';
 import { helperThreadFlag } from '../../heap/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import { assert } from '../../protocol/index.ts';
+import type { AppChangesParts } from '../apps/changes/task-run.ts';
 import {
   createHookRunner,
   type Environment,
@@ -234,22 +235,30 @@ export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' 
 }
 
 /** The same implementation of the port as inside a node, with its state in `directory`. */
-export function openOwnChanges(options: OwnChangesOptions) {
-  const { directory, node, environment, program, added = {}, seals, clock, warn } = options;
+export function openOwnChanges(
+  options: OwnChangesOptions,
+  warnOf: AppChangesParts['warn'] = (message, details) =>
+    options.warn(`${message}: ${JSON.stringify(details)}`),
+) {
+  const { directory, node, environment, program, added = {}, seals, clock } = options;
+  const kept = new KeptFiles(directory, clock.now);
   const runner = createHookRunner({ clock, environment, node, added });
   const changes = openAppChanges({
     directory,
     ...(seals === undefined ? {} : { seals }),
     runner,
-    kept: new KeptFiles(directory, clock.now),
+    kept,
     now: clock.now,
     path: environment.PATH,
     ...(program === undefined ? {} : { systemFilesAt: systemFilesAt(program) }),
     systemCopiesAt: systemCopiesAt(clock, program),
     untrustedPath,
-    warn: (message, details) => warn(`${message}: ${JSON.stringify(details)}`),
+    warn: warnOf,
   });
   return {
+    runner,
+    kept,
+    changes,
     perform: performOn(changes),
     close: async () => {
       await new Promise<void>((resolve) => changes.close(resolve));

@@ -15,12 +15,11 @@ import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { PendingMapping } from '../../ports.ts';
 import type { AppPlan, GroveValue, HeldApp, WaitingValue } from '../rules/index.ts';
 
+type ValueNeeds = { readonly ports: Pick<DeployPorts, 'store' | 'signer'> };
+
 // g[impl secret.for-apps]
 /** A stored grove param with the value that apps get: a secret is decrypted, or marked as unreadable. */
-export function groveValueOf<Row extends Param>(
-  { ports }: { readonly ports: Pick<DeployPorts, 'store' | 'signer'> },
-  row: Row,
-): Row & GroveValue {
+export function groveValueOf<Row extends Param>({ ports }: ValueNeeds, row: Row): Row & GroveValue {
   if (!isParamKind(row.kind) || !isSecretKind(row.kind)) return row;
   const payload = ports.store.inForce()?.payload;
   if (payload === undefined)
@@ -46,10 +45,7 @@ export function untriedText(
 }
 
 /** The mappings of an app that wait for a value, with the values that it gets. */
-export function pendingValues(
-  parts: { readonly ports: Pick<DeployPorts, 'store' | 'signer'> },
-  app: string,
-): readonly (PendingMapping & WaitingValue)[] {
+export function pendingValues(parts: ValueNeeds, app: string): readonly (PendingMapping & WaitingValue)[] {
   return parts.ports.store.apps.pendingOf(app).map((pending) => {
     const { groveValue } = pending;
     return groveValue === null ? pending : { ...pending, groveValue: groveValueOf(parts, groveValue) };
@@ -59,7 +55,7 @@ export function pendingValues(
 // g[impl mapping.secret-awaited]
 /** The secrets that the app follows after `plan`, and whose key the leader has yet to publish for this member. */
 export function awaitedSecrets(
-  parts: { readonly ports: Pick<DeployPorts, 'store' | 'signer'> },
+  parts: ValueNeeds,
   { definition, mappings }: HeldApp,
   plan: AppPlan,
 ): readonly string[] {

@@ -38,6 +38,7 @@ import {
   mendsBesidePrepare,
   migratesInUndo,
   migrationOf,
+  nothingRun,
   prepareTakesMs,
   putsOff,
   remembersConfirmed,
@@ -254,16 +255,7 @@ export function stopLeftoversActor({ ports, log }: Needs<'log', 'store' | 'chang
 }
 
 function notRun(failure: AppFailure, isCancelled = false): OperationOutcome {
-  return {
-    failure,
-    isCancelled,
-    isTouched: false,
-    exitCode: null,
-    signal: null,
-    remarks: [],
-    output: '',
-    durationMs: 0,
-  };
+  return { ...nothingRun, failure, isCancelled, durationMs: 0 };
 }
 
 function cancelled({ kind, isPrepare }: RunInput['operation']): OperationOutcome {

@@ -21,6 +21,10 @@ export function mappingEvent(
   return { type, app, app_param: appParam, grove_param: groveParam, ...(actor && { actor }) };
 }
 
+export function paramDeferred(app: string, appParam: string, reason: string) {
+  return { type: 'grove.param-deferred', app, app_param: appParam, reason } as const;
+}
+
 export function operationStarted(app: string, id: number, operation: NewOperation): DeployEvent {
   const { kind, reason, attempt, generation, groveSeq, changes, actor } = operation;
   return {

@@ -10,6 +10,7 @@ import { isHurried, replacesTried, type Trigger, type WindowGate, windowGate } f
 import { readApp } from './app-values.ts';
 import { type WindowState, windowLookMs } from './app-windows.ts';
 import { isLastGood } from './last-good.ts';
+import { paramDeferred } from './operator-events.ts';
 import type { BegunChange } from './redefine-app.ts';
 import { areFirstValues } from './urgent-values.ts';
 
@@ -121,9 +122,6 @@ export function noteWindow(
   const leftMs = state.is === 'closed' ? state.untilMs - clock.now() : windowLookMs;
   notes.windowMs = Math.max(0, Math.min(windowLookMs, Math.ceil(leftMs)));
   const reason = `waiting: for the window ${param}`;
-  return wasWaiting
-    ? []
-    : store.apps
-        .pendingOf(app)
-        .map(({ appParam }) => ({ type: 'grove.param-deferred', app, app_param: appParam, reason }));
+  const pending = wasWaiting ? [] : store.apps.pendingOf(app);
+  return pending.map(({ appParam }) => paramDeferred(app, appParam, reason));
 }

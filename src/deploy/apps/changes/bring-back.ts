@@ -61,7 +61,7 @@ export function* bringBack(run: TaskRun, undo: Undo): Ending {
     return writeJournal(run, plan.lacksJournal ? { ...plan.entry, phase: 'undone' } : null);
   // An undo goes on without its journal, as on a full disk: it only brings back what is good.
   const unwritten = writeJournal(run, plan.entry);
-  if (unwritten !== null) run.remarks.push(unwritten.message);
+  run.remark(unwritten);
   const restored = yield* bringFilesBack(run, plan);
   if ('step' in restored) return restored;
   const progress = progressOf(run, plan, restored.anyChanged);
@@ -71,7 +71,7 @@ export function* bringBack(run: TaskRun, undo: Undo): Ending {
   const isServiceBack =
     plan.entry.isServiceBack || (isPlain && (yield* bringServiceBack(run, failure, progress, plan.open)));
   const unclosed = writeJournal(run, undoneEntry(plan, failure, isServiceBack));
-  if (unclosed !== null && unwritten === null) run.remarks.push(unclosed.message);
+  if (unwritten === null) run.remark(unclosed);
   return failure ?? (yield* nameLeft(run));
 }
 
@@ -243,6 +243,5 @@ function* stopCreated(run: TaskRun, earlier: readonly EarlierFile[]): Steps<void
   for (const { target, content, isLost } of earlier)
     if (content === null && !isLost && isStoppableUnitFile(target) && !(yield* isTakenOver(run, target)))
       units.push(target);
-  const failure = units.length === 0 ? null : yield* run.stopUnits(units);
-  if (failure !== null) run.remarks.push(failure.message);
+  if (units.length > 0) run.remark(yield* run.stopUnits(units));
 }

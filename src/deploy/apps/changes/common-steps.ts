@@ -98,7 +98,7 @@ export function* bringServiceBack(
   // A unit that has crashed keeps its invocation.
   if (isUntold && (yield* run.unit(false)) !== 'stopped') return true;
   const untold = yield* run.tellService(progress, enableUnit, { isAnnounced: false });
-  if (untold !== null) run.remarks.push(untold.message);
+  run.remark(untold);
   return untold === null;
 }
 

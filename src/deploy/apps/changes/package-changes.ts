@@ -47,8 +47,7 @@ export function setUpPackages(run: TaskRun, isLastGood: boolean): Ending {
 /** Closes the change in the package note, once the running state has become the last good state. */
 export function* keepPackages(run: TaskRun): Ending {
   // A definition with nothing left to prepare skips that step, so its old repositories are removed here.
-  const left = run.definition.repositories === undefined ? yield* restoreSourceList(run, undefined) : null;
-  if (left !== null) run.remarks.push(left.message);
+  if (run.definition.repositories === undefined) run.remark(yield* restoreSourceList(run, undefined));
   return readNote(run).change === undefined ? null : amendNote(run, { change: undefined });
 }
 

@@ -136,8 +136,7 @@ export function* collect(
   }
   const uncollected = run.keepsObjects ? null : yield* keepOnly(run, kept);
   // The record comes second, because a full disk may have room for it only then.
-  const failure = uncollected ?? (role === 'good' ? noteInRecord(run, { good: own }) : null);
-  if (failure !== null) run.remarks.push(failure.message);
+  run.remark(uncollected ?? (role === 'good' ? noteInRecord(run, { good: own }) : null));
 }
 
 export function* keepOnly(run: TaskRun, hashes: ReadonlySet<string>): Ending {

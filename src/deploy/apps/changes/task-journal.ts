@@ -43,8 +43,7 @@ export function writeJournal(run: TaskRun, entry: JournalEntry | null): ChangeFa
 /** Adds a note to the app's entry. A failed write adds a remark, and does not fail the task. */
 export function amendJournal(run: TaskRun, note: Partial<JournalEntry>): void {
   const open = readEntry(run);
-  const unwritten = open && writeJournal(run, { ...open, ...note });
-  if (unwritten !== null) run.remarks.push(unwritten.message);
+  run.remark(open && writeJournal(run, { ...open, ...note }));
 }
 
 /** Leaves only the last good files in the journal. */

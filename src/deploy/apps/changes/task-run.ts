@@ -282,6 +282,11 @@ export class TaskRun {
     this.#isTouched = true;
   }
 
+  /** For a problem that does not fail the task. */
+  remark(problem: { readonly message: string } | null): void {
+    if (problem !== null) this.remarks.push(problem.message);
+  }
+
   /** Adds to the output of the task. */
   print(text: string): void {
     this.#output += text;

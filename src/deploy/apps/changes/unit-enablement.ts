@@ -63,11 +63,9 @@ export function* restoreUnits(
     const { unit, wasRunning } = earlier;
     const staysStopped = !wasRunning && unit !== keptUnit;
     run.restoredUnits.set(unit, { staysStopped });
-    const failures = [
-      staysStopped ? yield* systemctl(run, 'stop', unit) : null,
-      yield* restoreEnablement(run, earlier),
-    ];
-    run.remarks.push(...failures.flatMap((failure) => failure?.message ?? []));
+    const unstopped = staysStopped ? yield* systemctl(run, 'stop', unit) : null;
+    const unrestored = yield* restoreEnablement(run, earlier);
+    for (const failure of [unstopped, unrestored]) run.remark(failure);
   }
 }
 

@@ -1,6 +1,7 @@
 /** The paths that decide what an app's commands do, and which no other user may therefore change. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { orElse } from '../../../files/index.ts';
 import {
   type AppCommand,
   type AppDefinition,
@@ -38,11 +39,6 @@ export function pathsOfCommand(command: AppCommand, searched?: string): readonly
 }
 
 function isThere(path: string, access: number = constants.F_OK): boolean {
-  try {
-    accessSync(path, access);
-    return true;
-  } catch {
-    // Missing, or a word that is no path.
-    return false;
-  }
+  // An error means a missing path, or a word that is no path.
+  return orElse(() => accessSync(path, access), null) !== null;
 }

@@ -3,9 +3,8 @@
  * reaps only its own children, and the others would fill the process table.
  */
 
-import { readdirSync, readFileSync } from 'node:fs';
 import type { Clock, NodeLog } from '../../../ports/index.ts';
-import { signalQuietly } from './leftover-processes.ts';
+import { otherProcesses, signalQuietly, statusOfProcess } from './leftover-processes.ts';
 import { systemCalls } from './system-calls.ts';
 
 const lookMs = 1_000;
@@ -60,27 +59,11 @@ export function beFirstProcess(options: FirstProcessOptions): FirstProcess | nul
   };
 }
 
-interface OtherProcess {
-  readonly pid: number;
-  readonly isDead: boolean;
-}
-
 /** All other processes of this container. Dead ones are included only if they are children of this process. */
-function processes(): readonly OtherProcess[] {
-  const numbers = readdirSync('/proc').filter((name) => /^[1-9]\d*$/.test(name) && name !== '1');
-  return numbers.flatMap((name) => {
-    try {
-      // The name in brackets may hold anything, brackets too.
-      const [state = '', parent = ''] = readFileSync(`/proc/${name}/stat`, 'latin1')
-        .replace(/^.*\) /s, '')
-        .split(' ');
-      // Threads of the system have no parent here.
-      if (parent === '0') return [];
-      const isDead = state === 'Z' || state === 'X';
-      return isDead && parent !== '1' ? [] : [{ pid: Number(name), isDead }];
-    } catch {
-      // Gone since.
-      return [];
-    }
+function processes(): readonly { readonly pid: number; readonly isDead: boolean }[] {
+  return otherProcesses().flatMap((pid) => {
+    const { isDead, parent } = statusOfProcess(pid);
+    // Threads of the system have no parent here, and neither has a process that is gone since.
+    return (isDead ? parent === 1 : parent > 0) ? { pid, isDead } : [];
   });
 }

@@ -43,10 +43,7 @@ export function createHookRunner({
   let closed: (() => void)[] | null = null;
 
   const settle = (): void => {
-    if (closed === null || running.size > 0) return;
-    const waiting = closed;
-    closed = [];
-    for (const done of waiting) done();
+    if (running.size === 0) for (const done of closed?.splice(0) ?? []) done();
   };
 
   return {

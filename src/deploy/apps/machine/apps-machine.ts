@@ -6,6 +6,7 @@
 
 import { type AnyActorRef, setup } from 'xstate';
 import { toSupervisor } from '../../../../machines/actor-of-node.ts';
+import { expectType } from '../../../../machines/changes.ts';
 import type { ChildHappened, ChildNews, ChildSettled } from '../../../../machines/child-events.ts';
 import { stopChild, withoutLog } from '../../../../machines/failed-child.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
@@ -79,9 +80,7 @@ export const appsMachine = base
         enqueue.assign({ asked: context.asked.filter(({ requestId }) => requestId !== event.requestId) });
         enqueue.sendTo(toSupervisor, { ...event, type: 'child.settled' } satisfies ChildSettled);
       }),
-      passToRegistry: base.enqueueActions(({ event, enqueue }) => {
-        if (event.type === 'app.request') enqueue.sendTo('registry', event);
-      }),
+      passToRegistry: base.sendTo('registry', ({ event }) => expectType(event, 'app.request')),
       passToApp: base.enqueueActions(({ context, event, enqueue }) => {
         if (event.type !== 'app.request') return;
         const { app, requestId } = event;

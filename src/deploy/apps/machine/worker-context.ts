@@ -1,10 +1,4 @@
-/**
- * The context and events of an app's worker, and the answers of its actors. All of it is plain JSON without param
- * values.
- */
-
-import type { Step } from '../../../../machines/step.ts';
-import type { Json, Refusal, Result } from '../../../protocol/types.ts';
+import type { Json, Refusal } from '../../../protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type {
   AppFinding,
@@ -12,7 +6,6 @@ import type {
   AppRequest,
   AppSeed,
   AppsToApp,
-  AppToApps,
   ProbationVerdict,
   TimedPhase,
   VerdictReached,
@@ -134,21 +127,7 @@ export type AppMachineEvent =
   | VerdictDone
   | RemoveDone;
 
-export type AppStep = Step<AppContext, AppToApps>;
-
 export function initialAppContext({ phase: _phase, unfinished, ...seed }: AppSeed): AppContext {
   const idle = { request: null, operation: null, timedPhase: null, waitMs: null, verdict: null };
   return { ...seed, ...idle, heard: {}, unfinished: unfinished ?? null };
-}
-
-export function settled(
-  requestId: string,
-  verdict: Result<{ readonly [key: string]: Json }, Refusal>,
-): AppToApps {
-  return { type: 'app.settled', requestId, verdict };
-}
-
-/** An empty list of events sends no message. */
-export function happened(events: readonly DeployEvent[]): AppToApps[] {
-  return events.length === 0 ? [] : [{ type: 'app.happened', events }];
 }

@@ -86,7 +86,7 @@ export const workerMachine = base
         if (!steps.hasWork(context)) enqueue.sendParent(rested(context));
       }),
       noteStart: on('start.recorded', steps.noteStart),
-      takeRequest: on('app.request', steps.takeRequest),
+      takeRequest: on('app.request', (_context, request) => changing({ request })),
       refuseBusy: on('app.request', steps.refuseBusy),
       refuseWaiting: take(steps.refuseWaiting),
       cancelOperation: base.sendTo('operation', { type: 'operation.cancel' }),
@@ -97,7 +97,8 @@ export const workerMachine = base
       acceptCancel: on('app.request', steps.acceptCancel),
       noteWork: on('app.work', steps.noteWork),
       deferWork: on('app.work', steps.deferWork),
-      beginChange: take(steps.beginChange),
+      // The next change takes over every waiting param.
+      beginChange: take(() => changing({ work: false })),
       noteChanged: on('change.made', steps.noteChanged),
       notePostponed: on('change.postponed', steps.notePostponed),
       takeVerdict: on('verdict.reached', (_context, { verdict }) => changing({ verdict })),

@@ -1,22 +1,20 @@
 /** The steps of an app's worker: pure functions that turn context and event into a new context and messages. */
 
-import { changing, sending } from '../../../../machines/step.ts';
+import { changing, type Step, sending } from '../../../../machines/step.ts';
 import type { Refusal } from '../../../protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import { retryDelay } from './app-delays.ts';
-import type { AppRequest, AppWork, TimedPhase } from './app-events.ts';
-import {
-  type AppContext,
-  type AppStep,
-  type ChangeDone,
-  happened,
-  type RecordDone,
-  type RemoveDone,
-  type StartRecorded,
-  settled,
-  type VerdictDone,
+import type { AppRequest, AppSettled, AppToApps, AppWork, TimedPhase } from './app-events.ts';
+import type {
+  AppContext,
+  ChangeDone,
+  RecordDone,
+  RemoveDone,
+  StartRecorded,
+  VerdictDone,
 } from './worker-context.ts';
 
+type AppStep = Step<AppContext, AppToApps>;
 type Of<Union, Type> = Extract<Union, { type: Type }>;
 
 /** After a failure, an undo or an interrupted installation waits for its back-off first. */
@@ -51,26 +49,18 @@ export function noteStart({ work }: AppContext, { type: _type, events, ...due }:
   return { changes: { ...due, work: work || due.work, unfinished: null }, effects: happened(events) };
 }
 
-export function takeRequest(_context: AppContext, request: AppRequest): AppStep {
-  return changing({ request });
-}
-
 // g[impl apps.busy]
-export function refuseBusy({ app }: AppContext, { requestId }: AppRequest): AppStep {
+export function refuseBusy({ app }: AppContext, request: AppRequest | null): AppStep {
   const reason: Refusal = {
     code: 'operation_in_progress',
     message: `an operation is in progress on ${app}: try again when it has ended`,
     details: { app },
   };
-  return sending(settled(requestId, { ok: false, reason }));
+  return sending(...settled(request, { ok: false, reason }));
 }
 
 export function refuseWaiting(context: AppContext): AppStep {
-  const { request } = context;
-  return {
-    changes: { request: null },
-    effects: request === null ? [] : refuseBusy(context, request).effects,
-  };
+  return { ...refuseBusy(context, context.request), changes: { request: null } };
 }
 
 export function noteWork({ heard }: AppContext, { params }: AppWork): AppStep {
@@ -79,8 +69,8 @@ export function noteWork({ heard }: AppContext, { params }: AppWork): AppStep {
 
 // g[impl apps.cancel]
 /** The operation receives a stop signal, and its result is then stored as cancelled. */
-export function acceptCancel(_context: AppContext, { requestId }: AppRequest): AppStep {
-  return sending(settled(requestId, { ok: true, value: {} }));
+export function acceptCancel(_context: AppContext, request: AppRequest): AppStep {
+  return sending(...settled(request, { ok: true, value: {} }));
 }
 
 // g[impl actuation.deferral]
@@ -96,14 +86,8 @@ export function deferWork({ app, heard }: AppContext, { params }: AppWork): AppS
   return { changes: { work: true, heard: withChanges(heard, fresh) }, effects: happened(events) };
 }
 
-/** The next change takes over every waiting param. */
-export function beginChange(): AppStep {
-  return changing({ work: false });
-}
-
 export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'change.made'>): AppStep {
   const { operation, attempts, value, events, timedPhase = null } = done;
-  const answer = request === null ? [] : [settled(request.requestId, { ok: true, value })];
   return {
     changes: {
       request: null,
@@ -115,7 +99,7 @@ export function noteChanged({ request }: AppContext, done: Of<ChangeDone, 'chang
       waitMs: null,
       ...(done.leavesWork && { work: true }),
     },
-    effects: [...happened(events), ...answer],
+    effects: [...happened(events), ...settled(request, { ok: true, value })],
   };
 }
 
@@ -129,13 +113,15 @@ export function notePostponed(_context: AppContext, done: Of<ChangeDone, 'change
  * cannot run.
  */
 export function noteRefused(
-  { request, installAgain, timedPhase: before }: AppContext,
+  { request, timedPhase: before }: AppContext,
   done: Of<ChangeDone, 'change.refused'>,
 ): AppStep {
   const { timedPhase = before } = done;
   if (request === null) return changing({ installAgain: false, timedPhase, waitMs: null });
-  const answer = settled(request.requestId, { ok: false, reason: done.refusal });
-  return { changes: { request: null, installAgain, timedPhase }, effects: [answer] };
+  return {
+    changes: { request: null, timedPhase },
+    effects: settled(request, { ok: false, reason: done.refusal }),
+  };
 }
 
 // g[impl actuation.full-disk]
@@ -146,10 +132,9 @@ export function noteChangeFailed(
 ): AppStep {
   const { refusal, events, timedPhase = known } = done;
   const attempts = Math.max(done.attempts, before + 1);
-  const answer = request === null ? [] : [settled(request.requestId, { ok: false, reason: refusal })];
   return {
     changes: { request: null, attempts, failed: true, timedPhase, waitMs: null },
-    effects: [...happened(events), ...answer],
+    effects: [...happened(events), ...settled(request, { ok: false, reason: refusal })],
   };
 }
 
@@ -163,15 +148,8 @@ export function noteRecorded(
   // An undo and `prepare` take no new values, so look for pending ones next, or after the back-off.
   if (operation?.isUndo === true || operation?.isPrepare === true) {
     const isUndoNext = isUndoDue(timedPhase) && timedPhase?.isRetried !== true;
-    return {
-      changes: {
-        ...over,
-        ...((succeeded && !awaitsPrepare(timedPhase)) || held || isUndoNext
-          ? { work: true }
-          : { failed: true }),
-      },
-      effects,
-    };
+    const goesOn = (succeeded && !awaitsPrepare(timedPhase)) || held || isUndoNext;
+    return { changes: { ...over, ...(goesOn ? { work: true } : { failed: true }) }, effects };
   }
   if (succeeded)
     return { changes: { ...over, attempts: isOver(timedPhase) ? 0 : attempts, installed: true }, effects };
@@ -208,7 +186,7 @@ export function noteRemoved(
   { app, request }: AppContext,
   { events }: Of<RemoveDone, 'app.removed'>,
 ): AppStep {
-  const answer = request === null ? [] : [settled(request.requestId, { ok: true, value: {} })];
+  const answer = settled(request, { ok: true, value: {} });
   // The operator who removed the app is answered first. Other waiting requests are refused, because the app is removed.
   return sending(...happened(events), ...answer, { type: 'app.gone', app });
 }
@@ -217,8 +195,7 @@ export function noteRemoveFailed(
   { request }: AppContext,
   { refusal }: Of<RemoveDone, 'remove.failed'>,
 ): AppStep {
-  const answer = request === null ? [] : [settled(request.requestId, { ok: false, reason: refusal })];
-  return { changes: { request: null }, effects: answer };
+  return { changes: { request: null }, effects: settled(request, { ok: false, reason: refusal }) };
 }
 
 // g[impl change.beside-prepare]
@@ -239,4 +216,14 @@ function isOver(timedPhase: TimedPhase | null): boolean {
 
 function withChanges(heard: AppContext['heard'], params: AppWork['params']): AppContext['heard'] {
   return { ...heard, ...Object.fromEntries(params.map(({ appParam, seq }) => [appParam, seq])) };
+}
+
+/** No request gets no answer. */
+function settled(request: AppRequest | null, verdict: AppSettled['verdict']): AppToApps[] {
+  return request === null ? [] : [{ type: 'app.settled', requestId: request.requestId, verdict }];
+}
+
+/** An empty list of events sends no message. */
+function happened(events: readonly DeployEvent[]): AppToApps[] {
+  return events.length === 0 ? [] : [{ type: 'app.happened', events }];
 }

@@ -130,3 +130,12 @@ export function shownStep({ kind, state, checks = [] }: ListedRun): string {
   const failed = checks.findLast((check) => check.state === 'failed' && check.name !== healthCheckName);
   return (state === 'failed' && failed?.name.split(' ')[0]) || kind;
 }
+
+/** What the outcome of a task has when no step of it has run. */
+export const nothingRun = {
+  isTouched: false,
+  remarks: [],
+  output: '',
+  exitCode: null,
+  signal: null,
+} as const;

@@ -58,6 +58,11 @@ export function mappingsTable(durable: Writer, verified: (name: string) => Param
        SELECT app_name, own.name FROM app_params AS own JOIN apps ON apps.name = app_name
        WHERE signed_value IS NOT NULL AND value IS NOT NULL)`,
   );
+  const any = durable.prepare('SELECT 1 FROM grove_param_mappings LIMIT 1');
+  const markChanged = durable.prepare(
+    `UPDATE grove_mapping_progress SET pending_seq = ? WHERE (app_name, app_param_name) IN
+       (SELECT app_name, app_param_name FROM grove_param_mappings WHERE grove_param_name = ?)`,
+  );
   const groveId = durable.prepare<{ readonly grove_id: Uint8Array }>('SELECT grove_id FROM grove_membership');
   const groveParam: AppStore['groveParam'] = (name) => {
     const row = verified(name);
@@ -74,7 +79,12 @@ export function mappingsTable(durable: Writer, verified: (name: string) => Param
       },
       groveParam,
     }),
-    ...changedSide(durable),
+    // g[impl actuation.same-transaction] g[impl actuation.touched-only]
+    /** Part of a payload's transaction: mappings of these grove params wait for the change numbered `seq`. */
+    markChanged: (names: readonly string[], seq: number) => {
+      if (names.length === 0 || any.get() === undefined) return;
+      for (const name of names) markChanged.run(seq, name);
+    },
     unmap: write('plain', (app: string, appParam: string) => remove.run(app, appParam) > 0),
     markMissed: write('plain', () => missed.run()),
     // g[impl signed.kept-outside]
@@ -162,22 +172,6 @@ function readFollows(connection: Writer) {
       return found;
     },
     followedParams: () => followed.all().map(({ name }) => name),
-  };
-}
-
-// g[impl actuation.same-transaction] g[impl actuation.touched-only]
-function changedSide(connection: Writer) {
-  const any = connection.prepare('SELECT 1 FROM grove_param_mappings LIMIT 1');
-  const mark = connection.prepare(
-    `UPDATE grove_mapping_progress SET pending_seq = ? WHERE (app_name, app_param_name) IN
-       (SELECT app_name, app_param_name FROM grove_param_mappings WHERE grove_param_name = ?)`,
-  );
-  return {
-    /** Part of a payload's transaction: mappings of these grove params wait for the change numbered `seq`. */
-    markChanged: (names: readonly string[], seq: number) => {
-      if (names.length === 0 || any.get() === undefined) return;
-      for (const name of names) mark.run(seq, name);
-    },
   };
 }
 
