@@ -3,7 +3,6 @@
 export type * from './apps/ports/app-actions.ts';
 export type * from './apps/ports/app-changes.ts';
 export type * from './apps/ports/app-copies.ts';
-export type * from './apps/ports/app-listing.ts';
 export type * from './apps/ports/app-store.ts';
 export type * from './apps/ports/hook-runner.ts';
 export type * from './apps/ports/recorded-app.ts';

@@ -6,7 +6,6 @@ export * from './definitions/check-apps.ts';
 export { pathsOfCommand } from './definitions/command-paths.ts';
 export * from './definitions/data-warnings.ts';
 export { unplacedDoubts } from './definitions/definition-doubts.ts';
-export { nameField } from './definitions/definition-fields.ts';
 export * from './definitions/definition-file.ts';
 export { definitionJsonSchema } from './definitions/definition-json-schema.ts';
 export { definitionNotes, mergeMarker, sourceModeNotes } from './definitions/definition-notes.ts';
@@ -14,6 +13,7 @@ export {
   appDefinitionSchema,
   definitionSchemas,
   definitionToJson,
+  nameField,
 } from './definitions/definition-schema.ts';
 export { type ResolvedApp, resolveApp } from './definitions/resolve-app.ts';
 export * from './definitions/signed-definition.ts';
@@ -36,14 +36,14 @@ export { openAppChanges } from './host/changes-directory.ts';
 export { withoutLinks } from './host/copies-directory.ts';
 export { type CopyAccess, ownCopies, type WantedCopy } from './host/copy-file.ts';
 export { awaitFileAnswer, followPulse, hasPulse, pulseMs, startPulse } from './host/file-pulse.ts';
+export type { Environment } from './host/hook-environment.ts';
+export { proxyVariables } from './host/hook-environment.ts';
 export { createHookRunner } from './host/hook-runner.ts';
 export { KeptFiles, markOf } from './host/kept-files.ts';
 export { openLedger } from './host/ledger-directory.ts';
 export { killLeftovers, runsCommand } from './host/leftover-processes.ts';
-export { proxyVariables } from './host/proxy-variables.ts';
 export { comparedTexts } from './host/render-file.ts';
 export { ownFiles, type TargetFiles, type WantedFile } from './host/replace-file.ts';
-export type { Environment } from './host/scrubbed-environment.ts';
 export { pathsOf, sharesAmong, waitForShares } from './host/shares.ts';
 export { readIfThere } from './host/state-files.ts';
 export { systemCalls } from './host/system-calls.ts';

@@ -1,4 +1,4 @@
-/** What `seedling-ctl` does as root: puts a system app into the directory that the helper reads, and takes it out. */
+/** What `seedling-ctl` does as root: puts a system app into the directory that the helper reads, takes it out, and writes the keys of `apps trust` into root's list of signers. */
 import {
   chmodSync,
   chownSync,
@@ -10,17 +10,24 @@ import {
   rmSync,
   statSync,
 } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import {
   fileReason,
   hashOf,
+  isRoot,
   readBytes,
   readTextFile,
   replaceFileDurably,
   syncDirectory,
   withSafePath,
 } from '../../files/index.ts';
-import { type Environment, parseDefinitionFile, rewriteTemplateFiles } from '../apps/index.ts';
+import { listsKey, parseAppSigners, type SignerList, signedAppNamespace } from '../../protocol/index.ts';
+import {
+  appSignersBytesMax,
+  type Environment,
+  parseDefinitionFile,
+  rewriteTemplateFiles,
+} from '../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../apps/rules/index.ts';
 import { ownUsers } from './accounts.ts';
 import { helperDirectoryDefault } from './helper.ts';
@@ -165,7 +172,7 @@ function deleteUnusedTemplates(directory: string, app: string): void {
 }
 
 /** Whatever the umask of the person is. */
-export function makePublicDirectory(path: string): void {
+function makePublicDirectory(path: string): void {
   if (existsSync(path)) return;
   makePublicDirectory(dirname(path));
   mkdirSync(path);
@@ -175,4 +182,36 @@ export function makePublicDirectory(path: string): void {
 function write(path: string, bytes: Buffer, mode: number): void {
   replaceFileDurably(path, bytes, mode);
   chmodSync(path, mode);
+}
+
+/**
+ * A list with a higher serial number replaces the file, so that a retired key goes. Other keys are added to its lines.
+ * Throws an `Error` with advice for the operator.
+ */
+export function addAppSigners(path: string, given: SignerList): void {
+  const text = existsSync(path) ? readTextFile(path, appSignersBytesMax).replace(/(?<=[^\n])$/, '\n') : '';
+  const present = parseAppSigners(text);
+  const unsafe = pathProblem(resolve(path), ownUsers());
+  if (unsafe !== null) throw new Error(unsafe);
+  if (given.serial > 0 && given.serial < present.serial)
+    throw new Error(
+      `this list has a lower serial number (${given.serial}) than ${path} (${present.serial}), and may have a retired key: take the newest list from git`,
+    );
+  const isNewer = given.serial > present.serial;
+  const added = given.keys.filter(({ fingerprint }) => isNewer || !listsKey(present, fingerprint));
+  if (added.length === 0) return;
+  // OpenSSH's form begins each line with a name.
+  const lines = added.map(({ name = signedAppNamespace, key }) => `${name} ${key}\n`);
+  const bytes = Buffer.from((isNewer ? `# serial ${given.serial}\n` : text) + lines.join(''));
+  if (bytes.length > appSignersBytesMax)
+    throw new Error(`${path} would be longer than ${appSignersBytesMax} bytes: remove keys from it`);
+  try {
+    makePublicDirectory(dirname(path));
+    replaceFileDurably(path, bytes, 0o644);
+    chmodSync(path, 0o644);
+  } catch (cause) {
+    throw new Error(`${path} cannot be written: ${isRoot() ? fileReason(cause) : 'run this with sudo'}`, {
+      cause,
+    });
+  }
 }

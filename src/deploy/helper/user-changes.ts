@@ -12,7 +12,6 @@ import { fileReason, userName } from '../../files/index.ts';
 import { helperThreadFlag } from '../../heap/index.ts';
 import type { Clock } from '../../ports/index.ts';
 import { assert } from '../../protocol/index.ts';
-import type { AppChangesParts } from '../apps/changes/task-run.ts';
 import {
   createHookRunner,
   type Environment,
@@ -237,7 +236,7 @@ export interface OwnChangesOptions extends Pick<UserChangesOptions, 'directory' 
 /** The same implementation of the port as inside a node, with its state in `directory`. */
 export function openOwnChanges(
   options: OwnChangesOptions,
-  warnOf: AppChangesParts['warn'] = (message, details) =>
+  warnOf: Parameters<typeof openAppChanges>[0]['warn'] = (message, details) =>
     options.warn(`${message}: ${JSON.stringify(details)}`),
 ) {
   const { directory, node, environment, program, added = {}, seals, clock } = options;

@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { readingSources } from '../../../src/deploy/apps/actors/source-objects.ts';
+import { readingSources } from '../../../src/deploy/apps/actors/app-fetches.ts';
 import { definitionNotes, definitionSchemas, parseDefinitionFile } from '../../../src/deploy/apps/index.ts';
 import { isTemporary, nestedTargets } from '../../../src/deploy/apps/rules/index.ts';
 import { createHelperClient, portOf } from '../../../src/deploy/helper/index.ts';

@@ -11,7 +11,7 @@ import type { GroveStore } from '../../../ports/index.ts';
 import { parseTimestamp, payloadView } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow } from '../../ports.ts';
-import { type FirstGreeting, restoreNote } from '../ports/restore-notes.ts';
+import { type FirstGreeting, restoreNote } from '../ports/app-notes.ts';
 
 /** The clocks of the leader and a member may differ by this much on an ordinary day. */
 const skewMs = 5 * 60_000;

@@ -10,8 +10,7 @@ import { errorExcerpt, reasonBytesMax } from '../../../protocol/index.ts';
 import type { AppRow, ChangeOutcome, RestartNote } from '../../ports.ts';
 import { hiddenEnds, isRepairing } from '../rules/index.ts';
 import { stampOf } from './app-values.ts';
-import { type DiagnoseNeeds, diagnosisInput } from './diagnose-runner.ts';
-import { memberSecrets } from './member-secrets.ts';
+import { type DiagnoseNeeds, diagnosisInput, memberSecrets } from './diagnose-runner.ts';
 
 /** The leader hears of the failure only afterwards. */
 const readTimeoutMs = 3_000;

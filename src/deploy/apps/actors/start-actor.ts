@@ -1,17 +1,20 @@
 /** Recovers one app at the node's start: classifies an interrupted run, and finds the remaining work. */
 
+import type { OwnTrial } from '../../../../actors/gossip/own-trial.ts';
 import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow, AppStore, OperationRow } from '../../ports.ts';
 import type { RecordDone, StartInput, StartRecorded, StartWork } from '../machine/worker-context.ts';
-import { afterNodeStart, isAwaited, needsPrepare, type PhaseChange } from '../rules/index.ts';
+import type { PhaseChange } from '../rules/index.ts';
+import { afterNodeStart, isAwaited, needsPrepare } from '../rules/index.ts';
 import { stampOf, storedApp } from './app-values.ts';
 import { assignmentOf } from './assigned-change.ts';
+import { untriedText } from './grove-value.ts';
+import { copyLastGood } from './last-good.ts';
 import { runKindOf } from './operation-actor.ts';
 import { rolledBack } from './operator-events.ts';
 import { proposeStep } from './phase-writer.ts';
-import { recoverUntried } from './trial/upgraded-in-trial.ts';
 
 export function recordStartActor(
   needs: Needs<'reporter' | 'files' | 'pace' | 'log', 'store' | 'secrets' | 'signer'>,
@@ -101,4 +104,36 @@ export function needsDecision(row: AppRow): boolean {
     row.triedParams.length > 0 ||
     needsPrepare(row)
   );
+}
+
+// g[impl change.upgrade]
+/**
+ * For a node that is upgraded during a trial: version 0.2.0 took a tried value for a good one once its probation had passed.
+ * The values that the app would have without the trial stand in as its last good ones. Null: it needs no such correction.
+ */
+function recoverUntried(
+  needs: Needs<never, 'store' | 'secrets' | 'signer'>,
+  row: AppRow,
+  { names }: OwnTrial,
+): PhaseChange | null {
+  const { store } = needs.ports;
+  const { definition, phase, generation, appliedGeneration } = row;
+  if (row.triedParams.length > 0 || phase.is !== 'settled' || appliedGeneration < generation) return null;
+  const tried = store.apps
+    .mappingsOf(definition.name)
+    .filter(
+      ({ groveParam, pendingSeq, misfit }) => names.has(groveParam) && pendingSeq === null && misfit === null,
+    );
+  const payload = tried.length === 0 ? undefined : store.inForce()?.payload;
+  if (payload === undefined) return null;
+  const untried = tried.map(
+    ({ appParam, groveParam }) => [appParam, untriedText(needs.ports, payload, groveParam)] as const,
+  );
+  const copy = copyLastGood(needs, row, definition, Object.fromEntries(untried));
+  return {
+    events: [{ type: 'trial.found' }],
+    phase: { is: 'baking' },
+    triedParams: untried.map(([name]) => name),
+    lastGood: copy && { ...copy, generation: 1 },
+  };
 }

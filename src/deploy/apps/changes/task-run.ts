@@ -635,7 +635,7 @@ export class TaskRun {
 
   // g[impl report.service-log]
   /**
-   * The note by which `service-journal.ts` chooses its lines. Undefined when no journal will be read, when systemd does not name the unit's
+   * The note by which `printJournal` chooses its lines. Undefined when no journal will be read, when systemd does not name the unit's
    * start, or when a worker may outlive the restart: journald would give that worker's lines the id of the new start.
    */
   *#noteStart({ unit }: AppRestart): Steps<{ note: RestartNote; canReload: boolean } | undefined> {

@@ -7,7 +7,7 @@ import {
   replacementProblem,
   signedListProblem,
 } from '../../../protocol/index.ts';
-import type { Environment } from '../host/scrubbed-environment.ts';
+import type { Environment } from '../host/hook-environment.ts';
 import { type AppDefinition, type AppRender, appSignersName } from '../rules/index.ts';
 
 export const appSignersBytesMax = 65_536;

@@ -5,8 +5,13 @@ import { didYouMean, nearestNames, showsValue } from '../../../text/index.ts';
 import { type FileProblem, problemsMax, shownPath, YamlFile, YamlValues } from '../../../text/yaml/index.ts';
 import { type AppDefinition, commandsOf, definitionFileBytesMax } from '../rules/index.ts';
 import { type Doubt, definitionDoubts } from './definition-doubts.ts';
-import { commandField, diagnoseField } from './definition-fields.ts';
-import { appDefinitionSchema, type DefinitionForm, definitionSchemas } from './definition-schema.ts';
+import {
+  appDefinitionSchema,
+  commandField,
+  type DefinitionForm,
+  definitionSchemas,
+  diagnoseField,
+} from './definition-schema.ts';
 
 export type DefinitionFile =
   | {

@@ -3,18 +3,18 @@
  * short forms that the parser expands in code, so they are added here. Rules about several fields are left to `check`.
  */
 import * as z from 'zod';
-import { architectures } from '../rules/index.ts';
+import { appStateFields, architectures, paramStateFields } from '../rules/index.ts';
+import { commandHelp, fieldHelp } from './definition-help.ts';
 import {
   commandField,
   confirmField,
+  definitionSchemas,
   diagnoseField,
   durationField,
   fileCheckField,
   migrateField,
   sourceField,
-} from './definition-fields.ts';
-import { commandHelp, fieldHelp } from './definition-help.ts';
-import { appStateFields, definitionSchemas, paramStateFields } from './definition-schema.ts';
+} from './definition-schema.ts';
 
 type Schema = z.core.JSONSchema.JSONSchema;
 

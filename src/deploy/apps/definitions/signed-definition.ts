@@ -8,7 +8,7 @@ import { isName, paramOfApp, type Result, type SignedApp, sourceAdvice } from '.
 import { hasKeyMaterial, withoutCodeFence } from '../../../text/index.ts';
 import { describeProblems } from '../../../text/yaml/index.ts';
 import { pinOfSource, type SourcePin } from '../../files/rules/source-pins.ts';
-import type { Environment } from '../host/scrubbed-environment.ts';
+import type { Environment } from '../host/hook-environment.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../rules/index.ts';
 import { writtenListProblem } from './app-signers.ts';
 import { assignedDefinition } from './assigned-definitions.ts';

@@ -1,12 +1,11 @@
 /** The daemon's hook runner: child processes behind the port. */
 import type { Clock } from '../../../ports/index.ts';
 import type { HookHandler, HookRun, HookRunner } from '../../ports.ts';
+import { type Environment, proxySecrets, proxyVariables, scrubEnvironment } from './hook-environment.ts';
 import { memoryDirectoryDefault } from './hook-input-file.ts';
 import { HookProcess } from './hook-process.ts';
 import { killMarked, markOfRun, runVariable } from './leftover-processes.ts';
-import { proxySecrets, proxyVariables } from './proxy-variables.ts';
 import { asItsUser } from './run-as-user.ts';
-import { type Environment, scrubEnvironment } from './scrubbed-environment.ts';
 import { refuseRun } from './start-failure.ts';
 
 export interface HookRunnerOptions {

@@ -1,3 +1,8 @@
+/**
+ * The context and events of an app's worker, and the answers of its actors. All of it is plain JSON without param
+ * values.
+ */
+
 import type { Json, Refusal } from '../../../protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type {

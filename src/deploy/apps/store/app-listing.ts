@@ -2,7 +2,7 @@
 
 import type { Writer } from '../../../store/database.ts';
 import { limitSql } from '../../../store/limits.ts';
-import type { AppListing, ListingRow } from '../ports/app-listing.ts';
+import type { AppListing, ListingRow } from '../ports/app-store.ts';
 import { hookTimeoutMsDefault } from '../rules/index.ts';
 
 /** An app keeps its earlier value in place of one that does not fit, so it then runs no newer version. */

@@ -29,9 +29,13 @@ import { listingTable, runsTakenSql } from './app-listing.ts';
 import { operationsTable, operationWriter } from './app-operations.ts';
 import { resumedSql, safetyTable, safetyWriter } from './app-safety.ts';
 import { assignmentsTable } from './assignments.ts';
-import { formerSecretsWriter, leftSecretsTable, leftSecretsWriter } from './left-secrets.ts';
+import {
+  earlierSecretsTable,
+  formerSecretsWriter,
+  leftSecretsWriter,
+  replacedSecretsWriter,
+} from './earlier-secrets.ts';
 import { type MappingsTable, progressWriter } from './mappings.ts';
-import { replacedSecretsTable, replacedSecretsWriter } from './replaced-secrets.ts';
 
 interface AppColumns {
   readonly definition_json: string;
@@ -121,11 +125,7 @@ export function appsTable(
   const { clear: _clear, markChanged: _markChanged, markJoined: _markJoined, ...ofMappings } = mappings;
 
   return {
-    ...reads({
-      ...readApps(durable),
-      ...replacedSecretsTable(durable),
-      ...leftSecretsTable(durable),
-    }),
+    ...reads({ ...readApps(durable), ...earlierSecretsTable(durable) }),
     ...operationsTable(connections),
     ...safetyTable(connections),
     ...ofMappings,

@@ -4,7 +4,7 @@ import { ownSources } from '../../../operator/own-values.ts';
 import { formatTimestamp, groupedBy, type Refusal, type Result, refusalOf } from '../../../protocol/index.ts';
 import { windowSigns } from '../../apps/actors/app-windows.ts';
 import { markOf } from '../../apps/index.ts';
-import { awaitedApp } from '../../apps/ports/order-notes.ts';
+import { awaitedApp } from '../../apps/ports/app-notes.ts';
 import { appStatus, healthCheckName, storedSigns } from '../../apps/rules/index.ts';
 import type { DeployView } from '../../method.ts';
 import type { AppRow, CheckResult, OperationRow } from '../../ports.ts';

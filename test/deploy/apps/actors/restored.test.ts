@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { restoreNote } from '../../../../src/deploy/apps/ports/restore-notes.ts';
+import { restoreNote } from '../../../../src/deploy/apps/ports/app-notes.ts';
 import {
   type AppDefinition,
   type AppFacts,

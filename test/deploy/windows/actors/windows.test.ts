@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { actorOfApp } from '../../../../src/deploy/apps/machine/apps-machine.ts';
-import { restoreNote } from '../../../../src/deploy/apps/ports/restore-notes.ts';
+import { restoreNote } from '../../../../src/deploy/apps/ports/app-notes.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
 import { markAppsCopied, markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import type { DefinitionVerifier } from '../../../../src/deploy/ports.ts';
