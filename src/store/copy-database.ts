@@ -3,7 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { dropPageCache, inDataDirectory, makeScratchDirectory, removedAfter } from '../files/index.ts';
-import { SqlConnection, withConnection } from './database.ts';
+import { SqlConnection } from './database.ts';
 import { databaseFiles, databaseName, logName } from './database-files.ts';
 import { refuseStaleLog } from './healing/stale-log.ts';
 import { shippedMigrations } from './migrate.ts';
@@ -26,11 +26,7 @@ export async function withDatabaseCopy<Result>(
     const path = join(scratch, databaseName);
     const source = openSource(directory);
     await source.copyTo(path).finally(() => source.close());
-    withConnection(new SqlConnection({ path }), (copy) => {
-      refuseDamaged(copy, source.path);
-      // The copy is one file, without a write-ahead log beside it.
-      copy.pragma('journal_mode = delete');
-    });
+    finishCopy(path, source.path);
     return use(scratch);
   });
 }
@@ -56,7 +52,10 @@ export function findDamage(directory: string): string | null {
   if (!size) return `${path} is ${size === 0 ? 'empty' : 'gone'}`;
   dropPageCache([path, join(directory, logName)]);
   try {
-    withRereads(() => withConnection(openSource(directory), (source) => source.checkPages()));
+    withRereads(() => {
+      using source = openSource(directory);
+      source.checkPages();
+    });
     return null;
   } catch (error) {
     if (!mayBeDamage(error)) throw error;
@@ -64,9 +63,11 @@ export function findDamage(directory: string): string | null {
   }
 }
 
-function refuseDamaged(connection: SqlConnection, path: string): void {
+/** Refuses a damaged copy, in the name of the original at `path`. */
+function finishCopy(copyPath: string, path: string): void {
+  using copy = new SqlConnection({ path: copyPath });
   try {
-    connection.checkPages();
+    copy.checkPages();
   } catch (cause) {
     if (!(cause instanceof StoreError) || cause.code !== 'corrupt') throw cause;
     throw new StoreError('corrupt', `${path} is damaged: ${String(cause.details.reason)}`, {
@@ -74,4 +75,6 @@ function refuseDamaged(connection: SqlConnection, path: string): void {
       details: { path },
     });
   }
+  // The copy is one file, without a write-ahead log beside it.
+  copy.pragma('journal_mode = delete');
 }

@@ -201,6 +201,11 @@ export class SqlConnection {
     wrapErrors(this.path, () => this.#database.close());
   }
 
+  /** Closes the connection when the block of its `using` ends. */
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #run<Result>(body: () => Result): Result {
     return wrapErrors(this.path, () => this.#transaction.immediate(body)) as Result;
   }
@@ -279,18 +284,6 @@ export class Statement<Row> {
   run(...parameters: readonly SqlParameter[]): number {
     this.#beforeChange();
     return wrapErrors(this.#path, () => this.#statement.run(...parameters).changes);
-  }
-}
-
-/** Closes the connection when `use` ends. */
-export function withConnection<Result>(
-  connection: SqlConnection,
-  use: (connection: SqlConnection) => Result,
-): Result {
-  try {
-    return use(connection);
-  } finally {
-    connection.close();
   }
 }
 

@@ -5,18 +5,26 @@
  * the database for long, and refuses it again after delivering a new file. Whatever else keeps a member from its database leads to a copy in
  * memory, which changes no file and claims no healing.
  */
+
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { healingNote, lostWritesNote, recordSerialNote } from '../../ports/index.ts';
 import type { StoreCondition } from '../../ports/store-care.ts';
 import { isError } from '../../protocol/index.ts';
-import { SqlConnection, withConnection } from '../database.ts';
+import { SqlConnection } from '../database.ts';
 import { databaseName } from '../database-files.ts';
 import { type DirectoryLock, lockDirectory } from '../lock.ts';
 import type { NodeStore } from '../node-store.ts';
 import { type OpenStoreOptions, openStore } from '../open-store.ts';
-import { isReadError, mayBeDamage, StoreError, withRereads, wrapErrors } from '../store-error.ts';
+import {
+  isReadError,
+  mayBeDamage,
+  StoreError,
+  unlessFailing,
+  withRereads,
+  wrapErrors,
+} from '../store-error.ts';
 import { recoveryStateOf } from './current-state.ts';
 import { deleteDamagedCopies, deleteUnusedDatabase, replaceDatabase } from './damaged-files.ts';
 import { type DiskReserve, withRewoundLog } from './disk-reserve.ts';
@@ -288,19 +296,14 @@ function openCopy(opening: MemberOpening, error: StoreError): OpenedStore {
 
 /** Null when the database cannot be read, or is too large to be held in memory with its whole history. */
 function readImage(path: string): Uint8Array | null {
-  try {
-    return wrapErrors(path, () => {
-      if (statSync(path).size > imageBytesMax) return null;
-      // Without a log the file is the whole database, and SQLite would have to make a log to read it.
-      if (!statSync(`${path}-wal`, { throwIfNoEntry: false })?.size)
-        return readFileSync(path).fill(1, 18, 20);
-      return withConnection(new SqlConnection({ path, isReadOnly: true }), (connection) =>
-        connection.image(),
-      );
-    });
-  } catch (error) {
-    // A file that is too short for a header gives a `RangeError`.
-    if (error instanceof StoreError || (isError(error) && error.name === 'RangeError')) return null;
-    throw error;
-  }
+  const read = () => {
+    if (statSync(path).size > imageBytesMax) return null;
+    // Without a log the file is the whole database, and SQLite would have to make a log to read it.
+    if (!statSync(`${path}-wal`, { throwIfNoEntry: false })?.size) return readFileSync(path).fill(1, 18, 20);
+    using connection = new SqlConnection({ path, isReadOnly: true });
+    return connection.image();
+  };
+  // A file that is too short for a header gives a `RangeError`.
+  const isTooShort = (error: unknown) => isError(error) && error.name === 'RangeError';
+  return unlessFailing(() => wrapErrors(path, read), isTooShort);
 }

@@ -5,6 +5,7 @@
  * rename and within its last block, a write needs no room and touches no directory. Only the blocks that differ are written, so the
  * parts that are long and seldom change come first: long values, each once and by its hash, and the definitions of apps.
  */
+
 import {
   closeSync,
   constants,
@@ -19,7 +20,7 @@ import {
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { hashOf, readBytesUpTo, syncDirectory } from '../../files/index.ts';
-import { StoreError, withRereads, wrapErrors } from '../store-error.ts';
+import { StoreError, unlessFailing, withRereads, wrapErrors } from '../store-error.ts';
 import type { LocalState, RecoveryState } from './recovery-state.ts';
 
 export const recoveryFileNames = ['record.1', 'record.2'] as const;
@@ -125,12 +126,7 @@ async function overwrite(path: string, bytes: Buffer, held: Buffer): Promise<voi
 /** Empty for a file that is missing or unreadable. */
 function readCopy(path: string): Buffer {
   const read = () => readBytesUpTo(path, Math.min(statSync(path).size, fileBytesMax));
-  try {
-    return Buffer.from(withRereads(() => wrapErrors(path, read)));
-  } catch (error) {
-    if (error instanceof StoreError) return nothing;
-    throw error;
-  }
+  return Buffer.from(unlessFailing(() => withRereads(() => wrapErrors(path, read))) ?? nothing);
 }
 
 function jsonIn(copy: Buffer): string | null {

@@ -2,10 +2,11 @@
  * Copies the rows that can still be read from a damaged database into a new one in memory. It goes by the whole schema of `migrations`,
  * so that a store without an extension saves the extension's rows too.
  */
-import { SqlConnection, type SqlValue, withConnection } from '../database.ts';
+
+import { SqlConnection, type SqlValue } from '../database.ts';
 import { salvagedHistoryBytesMax } from '../limits.ts';
 import { migrate, schemaVersion, shippedMigrations } from '../migrate.ts';
-import { isSqliteError, StoreError } from '../store-error.ts';
+import { isSqliteError, unlessFailing } from '../store-error.ts';
 
 export interface Salvage {
   /** A sound database of the newest schema. */
@@ -22,17 +23,16 @@ const filePageBytes = 4_096;
 // g[impl healing.salvage]
 /** `damaged` is null when the database cannot be opened at all. */
 export function salvage(damaged: SqlConnection | null): Salvage {
-  return withConnection(new SqlConnection({ path: ':memory:', pageBytes: filePageBytes }), (fresh) => {
-    const migrations = shippedMigrations();
-    // The damage may have come with the reboot of an upgrade, so the rows are copied in their own schema.
-    migrate(fresh, migrations.slice(0, damaged === null ? 0 : (readable(() => schemaVersion(damaged)) ?? 0)));
-    fresh.pragma('foreign_keys = off');
-    const whole = new Set(tablesOf(fresh).filter((table) => damaged && copyTable(damaged, fresh, table)));
-    deleteOrphans(fresh);
-    fresh.pragma('foreign_keys = on');
-    migrate(fresh, migrations);
-    return { image: fresh.image(), isWhole: (table) => whole.has(table) };
-  });
+  using fresh = new SqlConnection({ path: ':memory:', pageBytes: filePageBytes });
+  const migrations = shippedMigrations();
+  // The damage may have come with the reboot of an upgrade, so the rows are copied in their own schema.
+  migrate(fresh, migrations.slice(0, damaged === null ? 0 : (readable(() => schemaVersion(damaged)) ?? 0)));
+  fresh.pragma('foreign_keys = off');
+  const whole = new Set(tablesOf(fresh).filter((table) => damaged && copyTable(damaged, fresh, table)));
+  deleteOrphans(fresh);
+  fresh.pragma('foreign_keys = on');
+  migrate(fresh, migrations);
+  return { image: fresh.image(), isWhole: (table) => whole.has(table) };
 }
 
 /** Tables named `grove_…` whose rows are about this machine and its apps. */
@@ -46,20 +46,18 @@ const ownTables = [
 
 /** The database without its membership and everything that came with payloads. `kept` names further tables that stay. */
 export function withoutGrove(image: Uint8Array, kept: readonly string[]): Uint8Array {
-  return withConnection(new SqlConnection({ path: ':memory:', image }), (connection) => {
-    for (const table of tablesOf(connection))
-      if (table.startsWith('grove_') && ![...ownTables, ...kept].includes(table))
-        connection.execute(`DELETE FROM ${table}`);
-    return connection.image();
-  });
+  using connection = new SqlConnection({ path: ':memory:', image });
+  for (const table of tablesOf(connection))
+    if (table.startsWith('grove_') && ![...ownTables, ...kept].includes(table))
+      connection.execute(`DELETE FROM ${table}`);
+  return connection.image();
 }
 
 /** For the simulation: a database in which this table cannot be read. */
 export function withoutTable(image: Uint8Array, table: string): Uint8Array {
-  return withConnection(new SqlConnection({ path: ':memory:', image }), (connection) => {
-    connection.execute(`PRAGMA foreign_keys = off; DROP TABLE ${table}`);
-    return connection.image();
-  });
+  using connection = new SqlConnection({ path: ':memory:', image });
+  connection.execute(`PRAGMA foreign_keys = off; DROP TABLE ${table}`);
+  return connection.image();
 }
 
 function tablesOf(connection: SqlConnection): readonly string[] {
@@ -115,10 +113,5 @@ function deleteOrphans(fresh: SqlConnection): void {
 
 /** Null when damage makes the step fail. Damage also shows as a missing table, a broken constraint, or a text that is no JSON. */
 function readable<Result>(read: () => Result): Result | null {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof StoreError || error instanceof SyntaxError || isSqliteError(error)) return null;
-    throw error;
-  }
+  return unlessFailing(read, (error) => error instanceof SyntaxError || isSqliteError(error));
 }

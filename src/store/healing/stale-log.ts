@@ -8,15 +8,16 @@
  *
  * What must always hold: the log of a killed process or a power cut is `own`, also when a checkpoint has left the file half written.
  */
+
 import { randomUUID } from 'node:crypto';
 import { linkSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { runningPid, syncDirectory } from '../../files/index.ts';
-import { SqlConnection, withConnection } from '../database.ts';
+import { SqlConnection } from '../database.ts';
 import { databaseName, logName } from '../database-files.ts';
 import type { StoreLog } from '../log.ts';
 import { schemaVersion } from '../migrate.ts';
-import { isSqliteError, StoreError, withRereads, wrapErrors } from '../store-error.ts';
+import { isSqliteError, StoreError, unlessFailing, withRereads, wrapErrors } from '../store-error.ts';
 import { readError } from './file-access.ts';
 import { hasLogHeader } from './log-file.ts';
 import { type RecoveryFile, readRecoveryFile } from './recovery-file.ts';
@@ -121,29 +122,23 @@ function readFileAlone(directory: string): Counters {
 }
 
 function readCounters(path: string): Counters {
-  return withConnection(new SqlConnection({ path, isReadOnly: true }), (connection) => {
-    connection.checkPages();
-    const tables = connection.prepare('SELECT 1 FROM sqlite_schema WHERE name = ?');
-    const highest = (column: string, table: string, where = 'true') => {
-      const sql = `SELECT max(${column}) AS found FROM ${table} WHERE ${where}`;
-      const row = tables.get(table) ? connection.prepare<{ found: unknown }>(sql).get() : undefined;
-      return Number(row?.found ?? Number.NaN);
-    };
-    return {
-      serial: highest('json', 'grove_notes', "name = 'recordSerial'"),
-      schema: schemaVersion(connection),
-      event: highest('rowid', 'node_events'),
-      audit: highest('rowid', 'node_audit'),
-    };
-  });
+  using connection = new SqlConnection({ path, isReadOnly: true });
+  connection.checkPages();
+  const tables = connection.prepare('SELECT 1 FROM sqlite_schema WHERE name = ?');
+  const highest = (column: string, table: string, where = 'true') => {
+    const sql = `SELECT max(${column}) AS found FROM ${table} WHERE ${where}`;
+    const row = tables.get(table) ? connection.prepare<{ found: unknown }>(sql).get() : undefined;
+    return Number(row?.found ?? Number.NaN);
+  };
+  return {
+    serial: highest('json', 'grove_notes', "name = 'recordSerial'"),
+    schema: schemaVersion(connection),
+    event: highest('rowid', 'node_events'),
+    audit: highest('rowid', 'node_audit'),
+  };
 }
 
 /** Pages of two states of a database can cause any error of SQLite. */
 function unlessUnreadable(read: () => Counters): Counters | null {
-  try {
-    return withRereads(read);
-  } catch (error) {
-    if (error instanceof StoreError || isSqliteError(error)) return null;
-    throw error;
-  }
+  return unlessFailing(() => withRereads(read), isSqliteError);
 }
