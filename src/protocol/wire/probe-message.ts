@@ -1,5 +1,3 @@
-/** The message by which a node asks a linked peer for a new connection to itself, and the peer's answer. */
-import { utf8Bytes } from '../encoding/bytes.ts';
 import type { Json } from '../types.ts';
 
 export interface ProbeMessage {
@@ -16,9 +14,4 @@ export function readProbe({ id, reached }: { readonly [key: string]: Json }): Pr
   if (typeof id !== 'number' || id < 0) return null;
   if (reached === undefined) return { type: 'probe', id };
   return typeof reached === 'boolean' ? { type: 'probe', id, reached } : null;
-}
-
-/** One line without its newline. */
-export function encodeProbe({ id, reached }: ProbeMessage): Uint8Array {
-  return utf8Bytes(JSON.stringify({ type: 'probe', id, reached }));
 }
