@@ -335,3 +335,7 @@ export function isObject(value: Json | undefined): value is { readonly [key: str
 export function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
+
+export function isListOf(value: Json | undefined, most: number, isOne: (item: Json) => boolean): boolean {
+  return Array.isArray(value) && value.length <= most && value.every(isOne);
+}

@@ -244,14 +244,12 @@ const silentVersions = 4;
 
 const noVersion: VersionId = { seq: 0, hash: '' };
 
-export function initialTree(input: {
-  readonly fingerprint: string;
-  readonly boot: string;
-  readonly announceFirstBytes: number;
-  readonly claim: Claim | null;
+type TreeInput = Pick<TreeState, 'fingerprint' | 'boot' | 'announceFirstBytes' | 'claim'> & {
   readonly lineBytes: number;
   readonly isRecovering?: boolean | undefined;
-}): TreeState {
+};
+
+export function initialTree(input: TreeInput): TreeState {
   const { fingerprint, boot, announceFirstBytes, claim, lineBytes, isRecovering = false } = input;
   return {
     fingerprint,
@@ -287,6 +285,8 @@ export function sameVersion(left: VersionId | null, right: VersionId | null): bo
   return left !== null && right !== null && left.seq === right.seq && left.hash === right.hash;
 }
 
+type Handler<Event> = (turn: Turn, event: Event) => void;
+
 /** One event on its way through the rules: replaces what changes of the state and collects the outputs. */
 class Turn {
   readonly state: Writable<TreeState>;
@@ -296,66 +296,32 @@ class Turn {
     this.state = { ...state };
   }
 
+  static readonly #handlers: { [Event in TreeEvent as Event['type']]: Handler<Event> } = {
+    'link.opened': (turn, event) => turn.#open(event),
+    'link.greeted': (turn, { linkId, hello }) => turn.#greet(linkId, hello),
+    'link.heard': (turn, { linkId, hello }) => turn.#hear(linkId, hello),
+    'link.replaced': (turn, event) => turn.#replace(event),
+    'link.gone': (turn, { linkId }) => turn.#forget(linkId),
+    'link.surplus': (turn, { fingerprint }) => turn.#spare(fingerprint),
+    'link.revoked': (turn, { linkId, version, isFormer = false }) => turn.#prove(linkId, version, isFormer),
+    'payload.verified': (turn, event) => turn.#push(event),
+    'payload.stored': (turn, { claim, lineBytes }) => turn.#store(claim, lineBytes),
+    'payload.copied': (turn, { linkId, seq }) => turn.#prune(linkId, seq),
+    'payload.forked': (turn, { linkId, version }) => turn.#settleFork(linkId, version),
+    'payload.refused': (turn, { hash }) => turn.#refuse(hash),
+    'refusal.forgotten': (turn, { hash }) =>
+      turn.#change({ refused: turn.state.refused.filter((known) => known !== hash) }),
+    'patch.unreadable': (turn, { linkId }) => turn.#askForWhole(linkId),
+    'grove.left': (turn) => turn.#leave(),
+    'announcements.due': (turn) => turn.#announce(),
+    'rest.due': (turn) => turn.#rest(),
+    'recovery.due': (turn) => turn.#change({ isRecovering: false }),
+    'search.due': (turn) => turn.#askNext(),
+  };
+
   take(event: TreeEvent): void {
-    switch (event.type) {
-      case 'link.opened':
-        this.#open(event);
-        break;
-      case 'link.greeted':
-        this.#greet(event.linkId, event.hello);
-        break;
-      case 'link.heard':
-        this.#hear(event.linkId, event.hello);
-        break;
-      case 'link.replaced':
-        this.#replace(event);
-        break;
-      case 'link.gone':
-        this.#forget(event.linkId);
-        break;
-      case 'link.surplus':
-        this.#spare(event.fingerprint);
-        break;
-      case 'link.revoked':
-        this.#prove(event.linkId, event.version, event.isFormer === true);
-        break;
-      case 'payload.verified':
-        this.#push(event);
-        break;
-      case 'payload.stored':
-        this.#store(event.claim, event.lineBytes);
-        break;
-      case 'payload.copied':
-        this.#prune(event.linkId, event.seq);
-        break;
-      case 'payload.forked':
-        this.#settleFork(event.linkId, event.version);
-        break;
-      case 'payload.refused':
-        this.#refuse(event.hash);
-        break;
-      case 'refusal.forgotten':
-        this.#change({ refused: this.state.refused.filter((hash) => hash !== event.hash) });
-        break;
-      case 'patch.unreadable':
-        this.#askForWhole(event.linkId);
-        break;
-      case 'grove.left':
-        this.#leave();
-        break;
-      case 'announcements.due':
-        this.#announce();
-        break;
-      case 'rest.due':
-        this.#rest();
-        break;
-      case 'recovery.due':
-        this.#change({ isRecovering: false });
-        break;
-      case 'search.due':
-        this.#askNext();
-        break;
-    }
+    // A machine may pass on an event that is not the tree's.
+    (Turn.#handlers[event.type] as Handler<TreeEvent> | undefined)?.(this, event);
   }
 
   // Links.

@@ -9,7 +9,7 @@ import { type PayloadSigner, signatureDomains, signBytes, signedBytes } from '..
 import { utf8Length } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
-import { isObject } from '../encoding/strict-json.ts';
+import { isCount, isListOf, isObject } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { reportBytesMax, reportLostMax, reportProblemsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';
@@ -73,14 +73,6 @@ export function readReport(value: Json): Report | null {
 
 /** The report as JSON. It is printed once, to be measured, handed on and stored. */
 export const reportText = memoized((report: Report) => JSON.stringify(report));
-
-function isListOf(value: Json | undefined, most: number, isOne: (item: Json) => boolean): boolean {
-  return Array.isArray(value) && value.length <= most && value.every(isOne);
-}
-
-function isCount(value: Json | undefined): boolean {
-  return typeof value === 'number' && value >= 0;
-}
 
 function isCode(value: Json): boolean {
   return typeof value === 'string' && /^[a-z][a-z0-9-]{0,31}$/.test(value);

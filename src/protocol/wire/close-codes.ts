@@ -11,21 +11,15 @@ export const closeCodes = {
   shuttingDown: 7,
 } as const;
 
-const names: readonly string[] = [
-  'ok',
-  'unauthorised',
-  'protocol_error',
-  'aborted',
-  'revoked',
-  'duplicate',
-  'busy',
-  'shutting_down',
-];
+/** By code: `protocolError` is `protocol_error`. */
+const names = new Map<number, string>(
+  Object.entries(closeCodes).map(([name, code]) => [code, name.replace(/[A-Z]/g, '_$&').toLowerCase()]),
+);
 
 // g[impl message.close-codes]
 /** The code's word in logs and events; numbers nobody defined are shown as they are. */
 export function closeCodeName(code: number): string {
-  return names[code] ?? `code ${code}`;
+  return names.get(code) ?? `code ${code}`;
 }
 
 /** The reason that goes with `revoked`: the number of the payload that removed the peer. */
