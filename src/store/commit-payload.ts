@@ -6,6 +6,7 @@ import { assert, isLater, isSameTermChain } from '../protocol/index.ts';
 import type { Member } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
 import { hexToBytes } from './encoding.ts';
+import { floorAt } from './floors.ts';
 import type { GroveTables } from './grove-tables.ts';
 import type { CurrentVersion } from './membership.ts';
 
@@ -124,19 +125,12 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.listed.members = null;
   const current = tables.membership.current();
   if (current !== null) {
-    const { seq, termChain } = current;
     assert(floor.groveId === current.groveId, 'the floor is that of the grove to leave');
     assert(
-      termChain !== undefined || floor.leaderFingerprint === current.leaderFingerprint,
+      current.termChain !== undefined || floor.leaderFingerprint === current.leaderFingerprint,
       'the floor names the founder of the grove',
     );
-    const { groveId, leaderFingerprint } = floor;
-    tables.floors.keep({
-      groveId,
-      leaderFingerprint,
-      seqMax: seq,
-      ...(termChain === undefined ? {} : { line: termChain }),
-    });
+    tables.floors.keep(floorAt(floor.groveId, floor.leaderFingerprint, current));
   }
   tables.floors.keep(floor);
   tables.membership.clear();

@@ -1,9 +1,10 @@
 /** `grove_floors`: the highest number seen in each grove this node left. */
+
 import type { GroveFloor, GroveStore } from '../ports/store.ts';
-import { isLater } from '../protocol/index.ts';
+import { isLater, versionFrom } from '../protocol/index.ts';
 import type { VersionId } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
-import { bytesToUuid, uuidToBytes, versionFrom } from './encoding.ts';
+import { bytesToUuid, uuidToBytes } from './encoding.ts';
 import { floorsMax } from './limits.ts';
 
 export interface FloorsTable extends Pick<GroveStore, 'floor'> {
@@ -31,9 +32,7 @@ export function floorsTable(connection: SqlConnection): FloorsTable {
 
   const floor: FloorsTable['floor'] = (groveId, leaderFingerprint) => {
     const row = select.get(uuidToBytes(groveId), leaderFingerprint);
-    if (row === undefined) return null;
-    const kept = { groveId, leaderFingerprint, seqMax: row.seqMax };
-    return row.line === null ? kept : { ...kept, line: row.line };
+    return row === undefined ? null : floorAt(groveId, leaderFingerprint, versionFrom(row.line, row.seqMax));
   };
 
   return {
@@ -43,16 +42,21 @@ export function floorsTable(connection: SqlConnection): FloorsTable {
       return row === undefined ? null : floor(bytesToUuid(row.groveId), row.beginner);
     },
     // g[impl store.floor]
-    keep: (left) => {
-      const { groveId, leaderFingerprint, seqMax, line: termChain } = left;
+    keep: ({ groveId, leaderFingerprint, seqMax, line: termChain }) => {
       const kept = floor(groveId, leaderFingerprint);
-      if (kept !== null && !isLater(versionOfFloor(left), versionOfFloor(kept))) return;
+      if (kept !== null && !isLater(versionFrom(termChain, seqMax), versionFrom(kept.line, kept.seqMax)))
+        return;
       upsert.run(uuidToBytes(groveId), leaderFingerprint, seqMax, termChain ?? null);
       prune.run();
     },
   };
 }
 
-function versionOfFloor({ seqMax, line: termChain }: GroveFloor): VersionId {
-  return versionFrom(termChain ?? null, seqMax, '');
+/** The floor at this version of the grove that `leaderFingerprint` began. */
+export function floorAt(
+  groveId: string,
+  leaderFingerprint: string,
+  { seq, termChain }: VersionId,
+): GroveFloor {
+  return { groveId, leaderFingerprint, seqMax: seq, ...(termChain !== undefined && { line: termChain }) };
 }

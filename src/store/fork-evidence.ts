@@ -32,12 +32,6 @@ export function forkEvidenceTable(connection: SqlConnection, damage: DamageRepor
   /** By hash. Every status asks for the evidence, and reading one large payload strictly takes 20 ms. */
   const parsed = new Map<string, SignedPayload>();
 
-  function signedOf(row: EvidenceColumns): SignedPayload {
-    const signed = parsed.get(row.hash) ?? columnsToSigned(row, connection.path);
-    parsed.set(row.hash, signed);
-    return signed;
-  }
-
   return {
     forkEvidence: () =>
       damage.readable(
@@ -47,7 +41,7 @@ export function forkEvidenceTable(connection: SqlConnection, damage: DamageRepor
         (row) => ({
           seq: row.seq,
           hash: row.hash,
-          signed: signedOf(row),
+          signed: parsed.getOrInsertComputed(row.hash, () => columnsToSigned(row, connection.path)),
           peerFingerprint: row.peerFingerprint,
           seenAt: row.seenAt,
         }),

@@ -1,18 +1,10 @@
 /** `grove_membership` and the row beside it: the one grove this node is in, and the payload it holds. */
 
 import type { PayloadCommit, PayloadInForce, StoredMembership } from '../ports/store.ts';
-import { payloadView } from '../protocol/index.ts';
+import { payloadView, versionFrom } from '../protocol/index.ts';
 import type { Role, VersionId } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
-import {
-  bytesToHex,
-  bytesToUuid,
-  damagedRow,
-  hexToBytes,
-  parsePayload,
-  uuidToBytes,
-  versionFrom,
-} from './encoding.ts';
+import { bytesToHex, bytesToUuid, damagedRow, hexToBytes, parsePayload, uuidToBytes } from './encoding.ts';
 import type { HistoryReading } from './history.ts';
 
 interface MembershipColumns {
@@ -93,6 +85,12 @@ export function membershipTable(connection: SqlConnection, reading: HistoryReadi
     return columns === undefined ? null : toMembership(columns, reading, connection.path);
   }
 
+  function reread(): void {
+    current = undefined;
+    inForce = null;
+    details.reread();
+  }
+
   return {
     membership,
     inForce: () => {
@@ -108,7 +106,7 @@ export function membershipTable(connection: SqlConnection, reading: HistoryReadi
           : {
               groveId: bytesToUuid(columns.grove_id),
               leaderFingerprint: columns.leader_fingerprint,
-              ...versionFrom(columns.line, columns.current_seq, ''),
+              ...versionFrom(columns.line, columns.current_seq),
             };
       return current;
     },
@@ -142,16 +140,10 @@ export function membershipTable(connection: SqlConnection, reading: HistoryReadi
       const revokedAtSeq = revokesUs ? version.seq : null;
       inForce = payload === undefined ? null : { current: version, leaderKey, revokedAtSeq, payload };
     },
-    reread: () => {
-      current = undefined;
-      inForce = null;
-      details.reread();
-    },
+    reread,
     clear: () => {
       remove.run();
-      current = undefined;
-      inForce = null;
-      details.reread();
+      reread();
     },
   };
 }
@@ -173,11 +165,7 @@ function membershipDetails(connection: SqlConnection) {
          OR line IS NOT excluded.line`,
   );
   /** What was written last; null when not known. */
-  let written: {
-    readonly leaderKey: string;
-    readonly revokedAtSeq: number | null;
-    readonly line: string | null;
-  } | null = null;
+  let written: { leaderKey: string; revokedAtSeq: number | null; line: string | null } | null = null;
 
   return {
     put: ({ leaderKey, revokesUs, version }: PayloadCommit) => {

@@ -38,12 +38,8 @@ export function paramsTable(connection: SqlConnection, table: 'grove_params' | '
   return {
     params: () => [...rows().values()].map((row) => ({ ...row })),
     param: (name) => rows().get(name),
-    ofKind: (kind) => {
-      const found = byKind.getOrInsertComputed(kind, () =>
-        [...rows().values()].filter((row) => row.kind === kind),
-      );
-      return found;
-    },
+    ofKind: (kind) =>
+      byKind.getOrInsertComputed(kind, () => [...rows().values()].filter((row) => row.kind === kind)),
     // g[impl store.version-seq]
     project: (params, seq) => {
       const before = rows();

@@ -1,10 +1,11 @@
 /** `grove_parked_payloads`: verified payloads that wait for their time, or for the operator. */
+
 import type { GroveStore, ParkedPayload } from '../ports/store.ts';
-import { isLater, parkedPayloadsMax } from '../protocol/index.ts';
+import { isLater, parkedPayloadsMax, versionFrom } from '../protocol/index.ts';
 import type { VersionId } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { SqlConnection } from './database.ts';
-import { columnsToSigned, type SignedColumns, signedToColumns, versionFrom } from './encoding.ts';
+import { columnsToSigned, type SignedColumns, signedToColumns } from './encoding.ts';
 import { type Writes, write } from './write-needs.ts';
 
 type ParkedColumns = SignedColumns &
@@ -56,18 +57,10 @@ export function parkedPayloadsTable(connection: SqlConnection, damage: DamageRep
           parkedAt: row.parkedAt,
         }),
       ),
-    park: write('plain', ({ hash, seq, termChain = null, signed, reason, peerFingerprint, parkedAt }) => {
+    park: write('plain', ({ termChain = null, signed, ...columns }) => {
       isEmpty = false;
       connection.write(() => {
-        insert.run({
-          hash,
-          seq,
-          line: termChain,
-          ...signedToColumns(signed),
-          reason,
-          peerFingerprint,
-          parkedAt,
-        });
+        insert.run({ ...columns, line: termChain, ...signedToColumns(signed) });
         prune.run();
       });
     }),

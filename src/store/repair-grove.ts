@@ -3,6 +3,7 @@
  * payload is replaced by its second copy on the same disk, or else by the newest authentic one of the history; members send
  * what is newer.
  */
+
 import type { GroveRepair, PayloadCommit, StoredVersion } from '../ports/store.ts';
 import {
   beginnersOf,
@@ -14,12 +15,14 @@ import {
   payloadView,
   seqJumpMax,
   usesLevels,
+  versionFrom,
   versionOf,
 } from '../protocol/index.ts';
 import type { Param, Payload, VersionId } from '../protocol/types.ts';
 import { followParams } from './commit-payload.ts';
 import type { SqlConnection } from './database.ts';
 import { hexToBytes } from './encoding.ts';
+import { floorAt } from './floors.ts';
 import type { GroveTables } from './grove-tables.ts';
 import type { CurrentVersion } from './membership.ts';
 import { StoreError } from './store-error.ts';
@@ -125,7 +128,7 @@ function isProjected(rows: readonly Param[], params: readonly Param[]): boolean 
 /** The version that was in force and is damaged; null when the stored sequence number is damaged as well. */
 function lostVersion({ seq, termChain }: CurrentVersion, base: VersionId): VersionId | null {
   if (parseTermChain(termChain) === null) return null;
-  const lost: VersionId = termChain === undefined ? { seq, hash: '' } : { seq, hash: '', termChain };
+  const lost = versionFrom(termChain, seq);
   return isLater(lost, base) && seq - base.seq <= seqJumpMax ? lost : null;
 }
 
@@ -156,10 +159,9 @@ function commitOf(
 }
 
 /** As a floor, so that this node, if it leads, does not sign the number again. */
-function keepLostNumber(tables: GroveTables, payload: Payload, { seq, termChain }: VersionId): void {
+function keepLostNumber(tables: GroveTables, payload: Payload, lost: VersionId): void {
   const [beginner = payload.leader_fp] = beginnersOf(payload.leader_fp, payload);
-  const floor = { groveId: payload.grove_id, leaderFingerprint: beginner, seqMax: seq };
-  tables.floors.keep(termChain === undefined ? floor : { ...floor, line: termChain });
+  tables.floors.keep(floorAt(payload.grove_id, beginner, lost));
 }
 
 function nothingAuthentic(path: string): StoreError {

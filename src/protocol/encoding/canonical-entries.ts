@@ -77,8 +77,8 @@ export function keyOf(canonical: Uint8Array, { start, end }: Range): string {
   return textOf(canonical, { start, end: isQuoted ? endOfString(canonical, start) + 1 : end });
 }
 
-/** The offset of the closing quote. */
-function endOfString(bytes: Uint8Array, start: number): number {
+/** The offset of the closing quote; the length of `bytes` if the string does not end there. */
+export function endOfString(bytes: Uint8Array, start: number): number {
   for (let index = bytes.indexOf(quote, start + 1); index !== -1; index = bytes.indexOf(quote, index + 1)) {
     let escapes = 0;
     while (bytes[index - 1 - escapes] === backslash) escapes += 1;

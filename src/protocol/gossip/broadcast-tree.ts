@@ -24,7 +24,7 @@ import { backOffMs } from '../back-off.ts';
 import { leaderLinksMax } from '../dialling/dial-limits.ts';
 import { announcersMax, refusedPayloadsMax } from '../limits.ts';
 import { isListed } from '../payload/member-list.ts';
-import { isLater, isSameTermChain } from '../payload/payload-order.ts';
+import { isLater, isSameTermChain, versionFrom } from '../payload/payload-order.ts';
 import type { HelloMessage, PushMode, VersionId, Writable } from '../types.ts';
 import { type Claim, helloFrom } from '../wire/hello-from.ts';
 
@@ -413,7 +413,7 @@ class Turn {
   #note(linkId: string, hello: HelloMessage): TreeLink | null {
     const link = this.#link(linkId);
     if (link === undefined) return null;
-    const claimed = claimOf(hello);
+    const claimed = versionFrom(hello.line, hello.our_seq, hello.our_payload_hash);
     // A hello that wants payloads and claims nothing new asks for what was announced, or the peer lost the link that brought it.
     const isGraft = link.theyWant === 'hello' || (link.boot !== null && link.claimedSeq === claimed.seq);
     const noted = this.#edit(link);
@@ -992,9 +992,4 @@ function longestUnannounced(links: readonly TreeLink[], max: number): readonly T
 
 function newerOf(newest: VersionId | null, { version }: Announcer): VersionId {
   return newest !== null && !isLater(version, newest) ? newest : version;
-}
-
-/** The version that a hello claims. */
-function claimOf({ our_seq: seq, our_payload_hash: hash, line: termChain }: HelloMessage): VersionId {
-  return termChain === undefined ? { seq, hash } : { seq, hash, termChain };
 }

@@ -1,5 +1,6 @@
 /** The part of a member's recovery file that leads back into its grove. */
 
+import { versionFrom } from '../payload/payload-order.ts';
 import type { VersionId } from '../types.ts';
 
 /** How a node finds its grove without a payload: what an invite has, with current addresses. */
@@ -26,5 +27,5 @@ export interface RejoinRoute {
 
 /** The confirmed version, for comparisons by `isLater`. Its hash is not stored. */
 export function confirmedVersion({ confirmed: { seq, line } }: RejoinRoute): VersionId {
-  return line === undefined ? { seq, hash: '' } : { seq, hash: '', termChain: line };
+  return versionFrom(line, seq);
 }

@@ -4,11 +4,11 @@
  */
 
 import { assert } from '../assert.ts';
-import { shortFingerprint } from '../crypto/keys.ts';
 import { digestPayload } from '../crypto/signing.ts';
 import { formatTimestamp, parseTimestamp } from '../encoding/timestamp.ts';
 import { standbysMax, termsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';
+import { shownMember } from '../payload/member-list.ts';
 import { toJson } from '../payload/payload.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { refusalOf } from '../problems/refusal-table.ts';
@@ -112,7 +112,7 @@ function addStandby(current: Payload, fingerprint: string, signer: TermsSigner):
 function removeStandby(current: Payload, fingerprint: string, signer: TermsSigner): SuccessionResult {
   const isStandby = current.standby?.some(({ leader_fp }) => leader_fp === fingerprint) === true;
   if (!isStandby) {
-    return refuse('not_found', `${labelOf(current, fingerprint)} is no standby: see \`standby list\``);
+    return refuse('not_found', `${shownMember(current, fingerprint)} is no standby: see \`standby list\``);
   }
   return kept(current, withoutStandbys(current, [fingerprint], signer));
 }
@@ -140,7 +140,7 @@ function handOver(
 // g[impl terms.one-hand-over]
 /** Both members would have rank 0. Each would lead by itself, and the smaller fingerprint would win whenever the two met. */
 function refuseSecondHandOver(current: Payload, { leader_fp, recovery }: Standby): Refused {
-  const label = labelOf(current, leader_fp);
+  const label = shownMember(current, leader_fp);
   const withdraw = run(step('grove standby remove', { fingerprint: leader_fp, label }));
   const effect =
     recovery === undefined
@@ -238,7 +238,7 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
   if (now < until && now >= until - handOverMs) {
     return refuse(
       'operation_in_progress',
-      `${labelOf(current, first.leader_fp)} is just taking over: it can be taken back after ${formatTimestamp(until)}`,
+      `${shownMember(current, first.leader_fp)} is just taking over: it can be taken back after ${formatTimestamp(until)}`,
     );
   }
   return kept(current, withoutStandbys(current, [first.leader_fp], signer));
@@ -357,10 +357,6 @@ function recoveryProblem(
 
 function kept(current: Payload, succession: Succession): SuccessionResult {
   return { ok: true, value: { leader_fp: current.leader_fp, succession } };
-}
-
-function labelOf({ members }: Payload, fingerprint: string): string {
-  return members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint);
 }
 
 const chainIsFull = refuseWithSteps(

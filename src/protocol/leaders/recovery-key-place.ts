@@ -8,6 +8,7 @@
  * that joined later, or missed versions, learns the truth from the leader's report, and the leader learns from the keeper's report
  * that the key has left. A key that has left once is out for good, so no late report can raise the problem again.
  */
+import { leaderAndStandbys } from '../payload/member-list.ts';
 import { isFingerprint } from '../payload/names.ts';
 import type { Json, Payload } from '../types.ts';
 
@@ -18,10 +19,8 @@ export type RecoveryKeyPlace = 'out' | 'unknown' | { readonly keeper: string };
 /** `next` is this node's first payload with the recovery key; `current` is the node's previous payload, if any. */
 export function placeOfNewKey(current: Payload | null, next: Payload): RecoveryKeyPlace {
   if (current === null) return 'unknown';
-  const couldLead = [current.leader_fp, ...(current.standby ?? []).map(({ leader_fp }) => leader_fp)];
-  const isGranted =
-    next.now === true ||
-    [next, ...(next.standby ?? [])].some(({ leader_fp }) => !couldLead.includes(leader_fp));
+  const couldLead = leaderAndStandbys(current);
+  const isGranted = next.now === true || leaderAndStandbys(next).some((fp) => !couldLead.includes(fp));
   return isGranted ? { keeper: current.leader_fp } : 'out';
 }
 
@@ -35,11 +34,7 @@ export function hasUsedRecoveryKey({ terms, standby = [] }: Payload): boolean {
 export function placeAfterReport(
   noted: RecoveryKeyPlace,
   said: RecoveryKeyPlace,
-  {
-    author,
-    leader,
-    makers,
-  }: { readonly author: string; readonly leader: string; readonly makers: readonly string[] },
+  { author, leader, makers }: { author: string; leader: string; makers: readonly string[] },
 ): RecoveryKeyPlace {
   if (noted === 'unknown') return [leader, ...makers].includes(author) ? said : noted;
   return noted !== 'out' && said === 'out' && [leader, noted.keeper].includes(author) ? said : noted;

@@ -1,4 +1,3 @@
-/** What a leader keeps true of groups and values, so that every member has exactly one value of each param. */
 import { printable } from '../encoding/printable.ts';
 import { groupsMax, paramsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';

@@ -7,13 +7,18 @@ import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
 import { isHex } from '../encoding/hex.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readSuccession, type TermsPins, versionOf } from '../leaders/terms.ts';
-import type { PayloadLimits } from '../limits.ts';
-import { futureToleranceMs, payloadLimits, seqJumpMax, strictWindowMs } from '../limits.ts';
+import {
+  futureToleranceMs,
+  type PayloadLimits,
+  payloadLimits,
+  seqJumpMax,
+  strictWindowMs,
+} from '../limits.ts';
 import type { AbortReason, Json, Payload, Succession, VersionId, VersionMessage } from '../types.ts';
 import { otherReason } from '../wire/abort-reasons.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
 import { abortReasonOf, describePayloadRefusal, isSeq, validatePayload } from './payload.ts';
-import { isLater, isSameTermChain } from './payload-order.ts';
+import { isLater, isSameTermChain, versionFrom } from './payload-order.ts';
 
 /** The payload this node holds and the leader it follows. While joining, seq is 0 and the hash is empty. */
 export interface Holding {
@@ -248,11 +253,7 @@ function judgeNewer(holding: Holding, judged: Judged, options: JudgeOptions): Ve
 function judgeJoin(judged: Judged, options: JudgeOptions): VerifiedVerdict {
   const { floorSeq = 0, floorTermChain, acceptRollback } = options;
   if (judged.revokesUs) return { kind: 'not-listed', ...judged };
-  const floor = {
-    seq: floorSeq,
-    hash: '',
-    ...(floorTermChain === undefined ? {} : { termChain: floorTermChain }),
-  };
+  const floor = versionFrom(floorTermChain, floorSeq);
   if (floorSeq > 0 && isLater(floor, judged.version) && acceptRollback !== true)
     return { kind: 'below-floor', floorSeq, ...judged };
   return { kind: 'apply', ...judged };

@@ -2,6 +2,7 @@
  * Functions on lists of fingerprints. A payload lists its members in ascending order, and all derived lists keep
  * this order, so that a binary search replaces an index.
  */
+import { shortFingerprint } from '../crypto/keys.ts';
 import { memoized } from '../memoized.ts';
 import type { Payload } from '../types.ts';
 
@@ -17,6 +18,19 @@ const fingerprintsOf = memoized((members: Payload['members']) => {
 /** Fingerprints of a payload's members, ascending; the same list each time. */
 export function memberFingerprints({ members }: Pick<Payload, 'members'>): readonly string[] {
   return fingerprintsOf(members);
+}
+
+/** Fingerprints of the members that read every secret. */
+export function leaderAndStandbys({
+  leader_fp,
+  standby = [],
+}: Pick<Payload, 'leader_fp' | 'standby'>): readonly string[] {
+  return [leader_fp, ...standby.map((next) => next.leader_fp)];
+}
+
+/** For a sentence: the member's label, or else the beginning of the fingerprint. */
+export function shownMember({ members }: Pick<Payload, 'members'>, fingerprint: string): string {
+  return members.find(({ fp }) => fp === fingerprint)?.label ?? shortFingerprint(fingerprint);
 }
 
 /** Those of one ascending list that another does not hold. */

@@ -24,6 +24,11 @@ export interface TermChain {
   readonly steps: readonly TermChainStep[];
 }
 
+/** A version from its parts. Null stands for an absent term chain, as in a column. Without a hash it serves for `isLater`. */
+export function versionFrom(termChain: string | null | undefined, seq: number, hash = ''): VersionId {
+  return termChain == null ? { seq, hash } : { seq, hash, termChain };
+}
+
 /** Whether `left` has a later term, or the same term and a higher number. False for both payloads of a fork. */
 export function isLater(left: VersionId, right: VersionId): boolean {
   const byTerms = left.termChain === right.termChain ? 0 : compareTermChains(left.termChain, right.termChain);

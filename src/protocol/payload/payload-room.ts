@@ -2,17 +2,18 @@
  * The room that a payload takes. Members, their wrapped keys and params share it. A member whose public key is not known yet
  * counts with its wrapped key, so that the key fits when the member is heard.
  */
+
 import { type JsonSize, sizeOf, sizeOfPayload } from '../encoding/json-size.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues } from '../levels/assigned-apps.ts';
-import { awaitedKeys, levelSecrets } from '../levels/level-secrets.ts';
+import { allSecrets, awaitedKeys } from '../levels/level-secrets.ts';
 import { isSealed } from '../levels/places.ts';
 import { jsonValuesSpare, limitsOf, membersMax, paramsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';
-import { leaderAndStandbys } from '../secrets/exposure.ts';
 import { wrappedKeyCharacters } from '../secrets/secret-values.ts';
 import { groveKeyOf, pendingKey, secretsOf } from '../secrets/secrets.ts';
 import type { Json, Payload, Value } from '../types.ts';
+import { leaderAndStandbys } from './member-list.ts';
 import { toJson } from './payload.ts';
 
 /** By how much a wrapped key in quotes is longer than the `null` that stands in its place. */
@@ -107,9 +108,7 @@ export function sizeOfMember(payload: Payload): JsonSize {
 
 /** The room for a new standby, a hand-over and a trial of the largest app. A next leader gets a key to each secret that has its own. */
 export function reserveBytes(payload: Payload): number {
-  const keyed = [...secretsOf(payload), ...levelSecrets(payload)].filter(
-    (secret) => secret.for !== undefined,
-  );
+  const keyed = allSecrets(payload).filter((secret) => secret.for !== undefined);
   const trialBytes = appValues(payload).reduce(
     (most, app) => Math.max(most, sizeOf(app).bytes),
     trialBytesMin,
@@ -147,7 +146,7 @@ export function countedValues(payload: Payload, json: Json = toJson(payload)): n
 export function withoutExcessKeys(current: Payload, next: Payload, excessBytes: number): Payload {
   const [before, after] = [groveKeyOf(current), groveKeyOf(next)];
   if (before === null || after === null) return next;
-  const leaders = [next, ...(next.standby ?? [])].map(({ leader_fp }) => leader_fp);
+  const leaders = leaderAndStandbys(next);
   const waiting = new Set(
     current.members.flatMap(({ fp }, index) =>
       before.keys[index] === null && !leaders.includes(fp) ? [fp] : [],

@@ -2,6 +2,7 @@
  * Drafts the secrets of the next payload: a changed secret, keys for members that can have them now, and a new grove key
  * when a member leaves, so that a removed member cannot read what is set later.
  */
+import { equalBytes } from '@noble/ciphers/utils.js';
 import { assert } from '../assert.ts';
 import { pureSealing } from '../crypto/hpke.ts';
 import { publicKeyRefusal } from '../crypto/keys.ts';
@@ -9,6 +10,7 @@ import { utf8Length } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
 import { isSealed } from '../levels/places.ts';
 import { paramValueBytesMax } from '../limits.ts';
+import { leaderAndStandbys, shownMember } from '../payload/member-list.ts';
 import { isName, nameRule } from '../payload/names.ts';
 import { paramValueProblem, plainValue } from '../payload/param-values.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
@@ -48,17 +50,12 @@ export interface SecretSealer {
   /** 64 hex digits; null for a member that has not been heard yet. */
   keyOf(fingerprint: string): string | null;
   randomBytes(length: number): Uint8Array;
-  /** Fingerprints of readers that get no key to this value, because they are readers only by an undone change. */
+  /** Fingerprints of readers that get no key to this value, because they are readers only by an undone change. The sealer of a new grove knows of none. */
   withheldFrom?(secret: SealedValue): readonly string[];
   /** New keys that were wrapped before the change, by the name of a secret with named readers, of the grove key, or `triedKeyName`. */
   readonly reserved?: Map<string, Uint8Array> | undefined;
   /** Collects the reserved keys that a draft takes. */
   readonly taken?: Uint8Array[];
-}
-
-/** The sealer of a new grove knows of no undone change. */
-function withheldReaders(sealer: SecretSealer, secret: SealedValue): readonly string[] {
-  return sealer.withheldFrom?.(secret) ?? [];
 }
 
 /** The public keys that a change brings for the machines that it admits. An unusable key is left out, so that its machine still gets in. */
@@ -149,7 +146,7 @@ class SecretDraft {
     // A new leader lacks the public keys of members that are off. Earlier readers among them get the secret once the leader hears from them.
     const earlier = new Set(before === undefined ? [] : readersOf(this.#current, before));
     const unknown = named.filter((fp) => this.#sealer.keyOf(fp) === null && !earlier.has(fp));
-    if (unknown.length > 0) return keysUnknown(unknown.map((fp) => labelOf(this.#next.members, fp)));
+    if (unknown.length > 0) return keysUnknown(unknown.map((fp) => shownMember(this.#next, fp)));
     const hasReaders = before?.for?.map(({ fp }) => fp).join() === readers.join();
     if (before !== undefined && before.kind === kind && hasReaders && this.#valueOf(before) === value)
       return null;
@@ -206,9 +203,7 @@ class SecretDraft {
 
   /** The leader and the standbys can open every secret: whoever leads next has to seal it again. */
   #withLeaders(named: readonly string[]): readonly string[] {
-    const { leader_fp, standby } = this.#next;
-    const leaders = [leader_fp, ...standby.map((next) => next.leader_fp)];
-    const known = leaders.filter((fp) => this.#sealer.keyOf(fp) !== null);
+    const known = leaderAndStandbys(this.#next).filter((fp) => this.#sealer.keyOf(fp) !== null);
     return [...new Set([...named, ...known])].sort();
   }
 
@@ -237,7 +232,7 @@ export function servable(
   sealer: SecretSealer,
 ): readonly string[] {
   const known = lacking.filter((fp) => sealer.keyOf(fp) !== null);
-  const withheld = new Set(known.length === 0 ? [] : withheldReaders(sealer, secret));
+  const withheld = new Set(known.length === 0 ? [] : sealer.withheldFrom?.(secret));
   return known.filter((fp) => !withheld.has(fp));
 }
 
@@ -330,10 +325,6 @@ export function atOnce<Value>(steps: Generator<unknown, Value>): Value {
   return step.value;
 }
 
-function isSame(left: Uint8Array, right: Uint8Array | null): boolean {
-  return left.length === right?.length && left.every((byte, index) => byte === right[index]);
-}
-
 // g[impl secret.prepared]
 /**
  * The wrapped keys that a change needs, as steps of `stepMembers` members each, so that the node can do other work in between.
@@ -351,7 +342,7 @@ export function planKeys(
   if (keys === null && !isFirst) return [];
   const isNew = isFirst || leavesOut || removesMembers(change);
   const shared = secretsOf(current).find((secret) => secret.for === undefined);
-  const withheld = new Set(shared && withheldReaders(sealer, shared));
+  const withheld = new Set(shared && sealer.withheldFrom?.(shared));
   const revoked = new Set(change.kind === 'revoke' ? [change.fp, ...(change.others ?? [])] : []);
   const lacking = [
     ...current.members.filter((_, index) => isNew || keys?.keys[index] === null),
@@ -399,7 +390,7 @@ function openGroveKey(current: Payload, own: OwnKey): Uint8Array | null {
   const entry = groveKeyOf(current);
   if (key === null || entry === null) return null;
   const known = keyCache.groveKeys.get(entry);
-  if (known !== undefined && isSame(known, key)) return known;
+  if (known !== undefined && equalBytes(known, key)) return known;
   keyCache.groveKeys.set(entry, key);
   return key;
 }
@@ -421,10 +412,10 @@ export function draftSecrets(
 }
 
 /** Whether the members are unchanged and every reader has its keys, so that no key needs unwrapping. */
-function hasAllKeys(current: Payload, { members, leader_fp, standby, leavesOut }: NextReaders): boolean {
-  if (members !== current.members || leavesOut === true || groveKeyOf(current)?.keys.includes(null))
+function hasAllKeys(current: Payload, next: NextReaders): boolean {
+  if (next.members !== current.members || next.leavesOut === true || groveKeyOf(current)?.keys.includes(null))
     return false;
-  const leaders = [leader_fp, ...standby.map((next) => next.leader_fp)];
+  const leaders = leaderAndStandbys(next);
   const isComplete = (readers: readonly WrappedKey[]) =>
     readers.every(({ key }) => key !== pendingKey) &&
     leaders.every((leader) => readers.some(({ fp }) => fp === leader));
@@ -519,8 +510,4 @@ function keysUnknown(labels: readonly string[]): Refused {
     'requirements_invalid',
     `the key of ${labels.join(', ')} is not known yet: a member sends it when it is linked. Wait for that, or name other readers with --for`,
   );
-}
-
-function labelOf(members: readonly Member[], fingerprint: string): string {
-  return members.find(({ fp }) => fp === fingerprint)?.label ?? fingerprint.slice(0, 8);
 }

@@ -2,13 +2,15 @@
  * Which secrets a member could read before it was removed, left a group, or ceased to be the leader or a standby. Sealing them
  * anew does not help: the member may have written the values down.
  */
+
 import { isNextVersion } from '../leaders/takeover-numbers.ts';
 import { describePlace } from '../levels/level-rules.ts';
-import { levelSecrets } from '../levels/level-secrets.ts';
+import { allSecrets, levelSecrets } from '../levels/level-secrets.ts';
 import { groupedBy, placeKey } from '../levels/places.ts';
+import { leaderAndStandbys } from '../payload/member-list.ts';
 import { isFingerprint } from '../payload/names.ts';
 import type { Member, Payload, SealedValue, Secret } from '../types.ts';
-import { readersOf, secretsOf } from './secrets.ts';
+import { readersOf } from './secrets.ts';
 
 /** What a former reader knows. A secret is named by its key in `secretsByKey`. */
 export interface Exposure {
@@ -35,7 +37,7 @@ export interface AwaitedSecret {
 
 /** The secrets of all levels by their place, which also has the secret under trial. The key of the grove's secret is its name. */
 export function secretsByKey(payload: Payload): ReadonlyMap<string, readonly SealedValue[]> {
-  return groupedBy<SealedValue, string>([...secretsOf(payload), ...levelSecrets(payload)], secretKey);
+  return groupedBy(allSecrets(payload), secretKey);
 }
 
 export function nameInSecretKey(key: string): string {
@@ -50,7 +52,7 @@ export function describeSecretKey(payload: Payload, key: string): string {
 // g[impl secret.exposure-recorded]
 /** For each member that `before` lists and `after` does not. Empty when `after` has no secrets. */
 export function exposuresOf(before: Payload, after: Payload): readonly Exposure[] {
-  const secrets = [...secretsOf(after), ...levelSecrets(after)];
+  const secrets = allSecrets(after);
   if (secrets.length === 0) return [];
   const staying = new Set(after.members.map(({ fp }) => fp));
   const removed = before.members.filter(({ fp }) => !staying.has(fp));
@@ -98,11 +100,6 @@ export function roleExposuresOf(before: Payload, after: Payload): readonly Expos
   return before.members
     .filter(({ fp }) => ended.includes(fp))
     .map(({ fp, label }) => ({ fingerprint: fp, label, couldRead: [], mayHaveRead: [], role }));
-}
-
-/** Fingerprints of the members that read every secret. */
-export function leaderAndStandbys({ leader_fp, standby = [] }: Payload): readonly string[] {
-  return [leader_fp, ...standby.map((next) => next.leader_fp)];
 }
 
 interface JudgedSecret {

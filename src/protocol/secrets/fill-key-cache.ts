@@ -1,7 +1,9 @@
 /** Opens, seals and wraps what the draft of a change will need. `key-cache.ts` says why. */
+
 import { hasText, sealValue, unservedSecrets } from '../levels/level-secrets.ts';
 import { isSealed, valueAt } from '../levels/places.ts';
 import { type DraftOptions, draftReaders } from '../payload/draft-payload.ts';
+import { leaderAndStandbys } from '../payload/member-list.ts';
 import { plainValue } from '../payload/param-values.ts';
 import type { Change, Payload, SecretEdit } from '../types.ts';
 import {
@@ -83,8 +85,7 @@ function readersOfNewKey(current: Payload, edit: SecretEdit, isSameText: boolean
     secretsOf(current)
       .find(({ name }) => name === edit.name)
       ?.for?.map(({ fp }) => fp) ?? [];
-  const leaders = [current, ...(current.standby ?? [])].map(({ leader_fp }) => leader_fp);
-  const readers = [...new Set([...(edit.for ?? before), ...leaders])].sort();
+  const readers = [...new Set([...(edit.for ?? before), ...leaderAndStandbys(current)])].sort();
   return isSameText && readers.join() === before.join() ? [] : readers;
 }
 

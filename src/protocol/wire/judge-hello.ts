@@ -1,8 +1,8 @@
 /** Judges a peer's hello: whether the link continues. */
 
 import { nilUuid } from '../payload/names.ts';
-import { isLater } from '../payload/payload-order.ts';
-import type { AbortReason, HelloMessage, VersionId } from '../types.ts';
+import { isLater, versionFrom } from '../payload/payload-order.ts';
+import type { AbortReason, HelloMessage } from '../types.ts';
 import { otherReason } from './abort-reasons.ts';
 
 /** The version of the protocol this implementation speaks. */
@@ -55,10 +55,7 @@ export function judgeHello(
   }
   // g[impl message.seq-regression]
   // What it says is stored, and one process stores rising numbers only.
-  if (isLater(versionOf(claimed), versionOf(hello))) return { kind: 'abort', reason: 'seq_regression' };
+  if (isLater(versionFrom(claimed.line, claimed.our_seq), versionFrom(hello.line, hello.our_seq)))
+    return { kind: 'abort', reason: 'seq_regression' };
   return { kind: 'accept' };
-}
-
-function versionOf({ our_seq: seq, line: termChain }: Pick<HelloMessage, 'our_seq' | 'line'>): VersionId {
-  return termChain === undefined ? { seq, hash: '' } : { seq, hash: '', termChain };
 }

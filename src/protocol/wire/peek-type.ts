@@ -2,9 +2,9 @@
  * Finds the type of a message in the beginning of its line, before the line is complete. It only decides how
  * long the line may grow; the strict reader judges the whole.
  */
+import { endOfString } from '../encoding/canonical-entries.ts';
 import { isCapacity } from '../limits.ts';
 
-const quote = 0x22;
 const backslash = 0x5c;
 
 /**
@@ -21,7 +21,7 @@ export function peekType(beginning: Uint8Array): string | null {
     switch (letter) {
       case '"': {
         const end = endOfString(beginning, index);
-        if (end === -1) return null;
+        if (end === beginning.length) return null;
         if (expectsType) return plainText(beginning, index + 1, end);
         expectsType = expectsKey && plainText(beginning, index + 1, end) === 'type';
         expectsKey = false;
@@ -58,16 +58,6 @@ const decoder = new TextDecoder();
 export function peekCapacity(beginning: Uint8Array): number | undefined {
   const bytes = Number(capacityHead.exec(decoder.decode(beginning.subarray(0, capacityHeadBytesMax)))?.[1]);
   return isCapacity(bytes) ? bytes : undefined;
-}
-
-/** The index of the closing quote, or -1. */
-function endOfString(bytes: Uint8Array, start: number): number {
-  for (let index = start + 1; index < bytes.length; index += 1) {
-    const byte = bytes[index];
-    if (byte === backslash) index += 1;
-    else if (byte === quote) return index;
-  }
-  return -1;
 }
 
 /** Null for text with escapes or beyond ASCII: no type is spelled so. */
