@@ -1,6 +1,6 @@
 /** Which signed apps a payload assigns to which member. */
 
-import { memoized } from '../memoized.ts';
+import { getOrInsert, memoized } from '../memoized.ts';
 import { appOfParam, readSignedApp, type SignedApp } from '../payload/signed-app.ts';
 import type { Member, Payload, Value } from '../types.ts';
 import { likenessIn, valuesOf } from './member-values.ts';
@@ -40,12 +40,12 @@ function lookupIn(payload: Payload): (fingerprint: string) => AssignedApps {
   const likenessOf = likenessIn(narrowed);
   const byLikeness = new Map<string, AssignedApps>();
   const appsOf = (fp: string) => valuesOf(narrowed, fp).filter((value) => isApp(value) && value.value !== '');
-  return (fp) => {
-    const likeness = likenessOf(fp);
-    const apps = byLikeness.get(likeness) ?? new Map(appsOf(fp).map(({ name, value }) => [name, value]));
-    byLikeness.set(likeness, apps);
-    return apps;
-  };
+  return (fp) =>
+    getOrInsert(
+      byLikeness,
+      likenessOf(fp),
+      () => new Map(appsOf(fp).map(({ name, value }) => [name, value])),
+    );
 }
 
 /** The members of `after` that may have other apps than before. Most changes leave apps and groups alone, and then there are none. */
@@ -81,17 +81,14 @@ export function paramsOfApps(apps: AssignedApps, followedBy: FollowedBy): readon
 type Definition = Pick<SignedApp, 'digest' | 'signer'>;
 
 /** By payload and signed text. */
-const readDefinitions = new WeakMap<Payload, Map<string, Definition | null>>();
+const readDefinitions = memoized((_payload: Payload) => new Map<string, Definition | null>());
 
 /** Hashes each value once for as long as the payload is held. Null for a value that is no signed definition. */
 export function definitionIn(payload: Payload, value: string): Definition | null {
-  const known = readDefinitions.get(payload) ?? new Map<string, Definition | null>();
-  readDefinitions.set(payload, known);
-  if (!known.has(value)) {
+  return getOrInsert(readDefinitions(payload), value, () => {
     const read = readSignedApp(value);
-    known.set(value, read.ok ? { digest: read.value.digest, signer: read.value.signer } : null);
-  }
-  return known.get(value) ?? null;
+    return read.ok ? { digest: read.value.digest, signer: read.value.signer } : null;
+  });
 }
 
 /** Members with the same levels share their assigned apps, and so their definitions. */
@@ -99,14 +96,12 @@ const assignedDefinitions = new WeakMap<AssignedApps, ReadonlyMap<string, Defini
 
 /** A member's definitions, by the names of their apps. */
 export function definitionsOf(payload: Payload, fingerprint: string): ReadonlyMap<string, Definition> {
-  const apps = assignedApps(payload, fingerprint);
-  const known = assignedDefinitions.get(apps);
-  if (known !== undefined) return known;
-  const definitions = new Map<string, Definition>();
-  assignedDefinitions.set(apps, definitions);
-  for (const [param, value] of apps) {
-    const [app, definition] = [appOfParam(param), definitionIn(payload, value)];
-    if (app !== null && definition !== null) definitions.set(app, definition);
-  }
-  return definitions;
+  return getOrInsert(assignedDefinitions, assignedApps(payload, fingerprint), (apps) => {
+    const definitions = new Map<string, Definition>();
+    for (const [param, value] of apps) {
+      const [app, definition] = [appOfParam(param), definitionIn(payload, value)];
+      if (app !== null && definition !== null) definitions.set(app, definition);
+    }
+    return definitions;
+  });
 }

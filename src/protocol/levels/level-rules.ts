@@ -1,6 +1,6 @@
 import { printable } from '../encoding/printable.ts';
 import { groupsMax, paramsMax } from '../limits.ts';
-import { memoized } from '../memoized.ts';
+import { getOrInsert, memoized } from '../memoized.ts';
 import { isFingerprint, labelProblem } from '../payload/names.ts';
 import { type Refused, refuse } from '../payload/refusal.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
@@ -154,8 +154,7 @@ function conflictProblem({ members, groups = [] }: Payload, values: readonly Val
   const contestedBy = new Map<string, readonly Contest[]>();
   for (const [fingerprint, own] of groupsByMember(groups)) {
     if (own.length < 2) continue;
-    const contested = contestedBy.get(own.join()) ?? contestsOf(own, ofGroups);
-    contestedBy.set(own.join(), contested);
+    const contested = getOrInsert(contestedBy, own.join(), () => contestsOf(own, ofGroups));
     const open = contested.find(
       ({ name }) => !onLevels(values, [fingerprint]).some((value) => value.name === name),
     );

@@ -8,7 +8,7 @@ import { fewOf } from '../encoding/few-of.ts';
 import { printable } from '../encoding/printable.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { levelFields, unknownLevels } from '../levels/level-fields.ts';
-import { memoized } from '../memoized.ts';
+import { getOrInsert, memoized } from '../memoized.ts';
 import { readSecrets } from '../secrets/secrets.ts';
 import type { Json, JsonObject } from '../types.ts';
 import { readCapacity } from './capacity.ts';
@@ -46,7 +46,7 @@ const secretFields = ['name', 'kind', 'seq', 'value', 'for', 'keys'];
 const namedMax = 5;
 const partCharactersMax = 64;
 
-const listedOfLists = new WeakMap<readonly Json[], ReadonlySet<string>>();
+const listedOfLists = new WeakMap<readonly Json[], Set<string>>();
 
 // g[impl payload.upgrade-needed]
 /**
@@ -73,22 +73,17 @@ export function describeUnknownParts(parts: readonly string[]): string {
 }
 
 /** A patched payload shares its unchanged lists with the previous one, so a new value costs no walk over all members. */
-function unknownOfList(
-  list: string,
-  entries: readonly Json[],
-  fields: readonly string[],
-): ReadonlySet<string> {
-  const known = listedOfLists.get(entries);
-  if (known !== undefined) return known;
-  const parts = new Set<string>();
-  for (const entry of entries) {
-    if (!isObject(entry)) continue;
-    for (const field of unknownFields(entry, fields)) parts.add(`field ${field} of ${list}`);
-    if (list === 'params' && typeof entry.kind === 'string' && !isParamKind(entry.kind))
-      parts.add(`kind ${entry.kind}`);
-  }
-  listedOfLists.set(entries, parts);
-  return parts;
+function unknownOfList(list: string, entries: readonly Json[], fields: readonly string[]): Set<string> {
+  return getOrInsert(listedOfLists, entries, () => {
+    const parts = new Set<string>();
+    for (const entry of entries) {
+      if (!isObject(entry)) continue;
+      for (const field of unknownFields(entry, fields)) parts.add(`field ${field} of ${list}`);
+      if (list === 'params' && typeof entry.kind === 'string' && !isParamKind(entry.kind))
+        parts.add(`kind ${entry.kind}`);
+    }
+    return parts;
+  });
 }
 
 function isCapacityKnown(payload: JsonObject): boolean {
