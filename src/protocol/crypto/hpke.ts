@@ -131,40 +131,31 @@ export function openSealed(text: string, context: HpkeContext, own: Recipient): 
 type Hmac = Sealing['hmacSha256'];
 
 function schedule(agreed: Uint8Array, sent: Uint8Array, recipient: Uint8Array, info: Uint8Array, mac: Hmac) {
-  const extracted = labeledExtract(mac, kemSuite, none, 'eae_prk', agreed);
-  const keys = concatBytes(sent, recipient);
-  const shared = labeledExpand(mac, kemSuite, extracted, 'shared_secret', keys, hpkeKeyBytes);
+  const kem = labeledKdf(mac, kemSuite);
+  const { extract, expand } = labeledKdf(mac, suite);
+  const extracted = kem.extract(none, 'eae_prk', agreed);
+  const shared = kem.expand(extracted, 'shared_secret', concatBytes(sent, recipient), hpkeKeyBytes);
   const context = concatBytes(
     Uint8Array.of(0),
-    labeledExtract(mac, suite, none, 'psk_id_hash', none),
-    labeledExtract(mac, suite, none, 'info_hash', info),
+    extract(none, 'psk_id_hash', none),
+    extract(none, 'info_hash', info),
   );
-  const secret = labeledExtract(mac, suite, shared, 'secret', none);
+  const secret = extract(shared, 'secret', none);
   return {
-    key: labeledExpand(mac, suite, secret, 'key', context, hpkeKeyBytes),
-    nonce: labeledExpand(mac, suite, secret, 'base_nonce', context, nonceBytes),
+    key: expand(secret, 'key', context, hpkeKeyBytes),
+    nonce: expand(secret, 'base_nonce', context, nonceBytes),
   };
 }
 
-function labeledExtract(
-  mac: Hmac,
-  id: Uint8Array,
-  salt: Uint8Array,
-  label: string,
-  input: Uint8Array,
-): Uint8Array {
-  return mac(salt, concatBytes(version, id, encoder.encode(label), input));
-}
-
-/** At most 32 bytes: the first block of HKDF-Expand. */
-function labeledExpand(
-  mac: Hmac,
-  id: Uint8Array,
-  key: Uint8Array,
-  label: string,
-  info: Uint8Array,
-  length: number,
-): Uint8Array {
-  const labeled = concatBytes(Uint8Array.of(0, length), version, id, encoder.encode(label), info);
-  return mac(key, concatBytes(labeled, Uint8Array.of(1))).subarray(0, length);
+/** `LabeledExtract` and `LabeledExpand` of the RFC, for the suite with this id. */
+function labeledKdf(mac: Hmac, id: Uint8Array) {
+  return {
+    extract: (salt: Uint8Array, label: string, input: Uint8Array) =>
+      mac(salt, concatBytes(version, id, encoder.encode(label), input)),
+    /** At most 32 bytes: the first block of HKDF-Expand. */
+    expand: (key: Uint8Array, label: string, info: Uint8Array, length: number) => {
+      const labeled = concatBytes(Uint8Array.of(0, length), version, id, encoder.encode(label), info);
+      return mac(key, concatBytes(labeled, Uint8Array.of(1))).subarray(0, length);
+    },
+  };
 }

@@ -1,4 +1,5 @@
 /** Plans which peers to dial and which links to close, from the address book and the open links. */
+
 import { type Drawn, nextBelow, type RandomState, shuffle } from '../crypto/random.ts';
 import { type BookRow, hasAnswered, hasReach, isNamed, type KnownAddress } from './book.ts';
 import { dialsMax, lastReachedMax, surplusShare } from './dial-limits.ts';
@@ -11,7 +12,15 @@ import {
   missesLinks,
   spareLinks,
 } from './needed-links.ts';
-import { byReach, isAlone, isCutOff, lastReached, type ReachView, worthDialling } from './worth-dialling.ts';
+import {
+  byReach,
+  compareText,
+  isAlone,
+  isCutOff,
+  lastReached,
+  type ReachView,
+  worthDialling,
+} from './worth-dialling.ts';
 
 export { isMesh, missesLinks };
 
@@ -66,13 +75,10 @@ export function planDials(view: DialView, only: readonly string[] | null): DialP
   const wanted = Math.min(needed, candidates.length);
   const count = Math.max(0, Math.min(wanted, dialsMax - inFlight.length));
   const [chosen, random] = choose(candidates, view, count);
-  const { dials, unverifiedLeft } = withTargets(leaveRoom(view, chosen, inFlight), view, {
-    count,
-    trading: false,
-  });
-  const isNextWaiting = view.metered === true && isAlone(view) && candidates.length > dials.length;
+  const plan = planFor(leaveRoom(view, chosen, inFlight), view, { count, trading: false });
+  const isNextWaiting = view.metered === true && isAlone(view) && candidates.length > plan.dials.length;
   const more = isNextWaiting || ((isMesh(view) || view.leads) && wanted > count);
-  return { dials, retire: [], more, unverifiedLeft, random };
+  return { ...plan, more, random };
 }
 
 // g[impl dial.worked]
@@ -94,8 +100,8 @@ function leaveRoom(
 
 /** Dials for these members at once, regardless of other dials. */
 export function planImmediateDials(view: DialView, fingerprints: readonly string[]): DialPlan {
-  const { dials, unverifiedLeft } = withTargets(fingerprints, view, { count: dialsMax, trading: false });
-  return { dials, retire: [], more: fingerprints.length > dials.length, unverifiedLeft, random: view.random };
+  const plan = planFor(fingerprints, view, { count: dialsMax, trading: false });
+  return { ...plan, more: fingerprints.length > plan.dials.length };
 }
 
 // g[impl transfer.other-link]
@@ -108,11 +114,10 @@ export function planOtherLink(view: DialView): DialPlan {
     )
     .sort(
       ([, left], [, right]) =>
-        left.failures - right.failures || compare(left.lastSeenAt ?? '', right.lastSeenAt ?? ''),
+        left.failures - right.failures || compareText(left.lastSeenAt ?? '', right.lastSeenAt ?? ''),
     )
     .map(([peer]) => peer);
-  const { dials, unverifiedLeft } = withTargets(candidates, view, { count: 1, trading: true });
-  return { dials, retire: [], more: false, unverifiedLeft, random: view.random };
+  return planFor(candidates, view, { count: 1, trading: true });
 }
 
 // g[impl dial.trade]
@@ -123,8 +128,7 @@ function planTrade(view: DialView): DialPlan {
   const isDue = view.roundsToTrade === 0 && (view.metered !== true || isCutOff(view) || isToMetered);
   const candidates = isDue && dialsInFlight(view).length === 0 ? waiting(view, null, true) : [];
   const [shuffled, random] = shuffle(candidates, view.random);
-  const { dials, unverifiedLeft } = withTargets(shuffled, view, { count: 1, trading: true });
-  return { dials, retire: [], more: false, unverifiedLeft, random };
+  return { ...planFor(shuffled, view, { count: 1, trading: true }), random };
 }
 
 /** The link that closes after a trade: any spare link but the new one, or none when fewer than the minimum would remain. */
@@ -181,23 +185,18 @@ function choose(candidates: readonly string[], view: DialView, count: number): D
   const [shuffled, afterShuffle] = shuffle(candidates, random);
   const [extra, next] = nextBelow(1 + (count % 2), afterShuffle);
   const since = (fingerprint: string) => book[fingerprint]?.lastConnectedAt ?? '';
-  const longest = shuffled.toSorted((left, right) => compare(since(left), since(right)));
+  const longest = shuffled.toSorted((left, right) => compareText(since(left), since(right)));
   const first = longest.slice(0, Math.floor(count / 2) + extra);
   const chosen = [...first, ...shuffled.filter((fingerprint) => !first.includes(fingerprint))];
   return [isAlone(view) || knowsSilentMembers(view) ? byReach(book, chosen) : chosen, next];
 }
 
-function compare(left: string, right: string): number {
-  if (left === right) return 0;
-  return left < right ? -1 : 1;
-}
-
-/** The first `count` of `chosen` that have an address to dial. */
-function withTargets(
+/** Dials for the first `count` of `chosen` that have an address to dial. */
+function planFor(
   chosen: readonly string[],
-  { book, unverifiedLeft }: DialView,
+  { book, unverifiedLeft, random }: DialView,
   { count, trading }: { readonly count: number; readonly trading: boolean },
-): { readonly dials: readonly PlannedDial[]; readonly unverifiedLeft: number } {
+): DialPlan {
   const dials: PlannedDial[] = [];
   let left = unverifiedLeft;
   for (const fingerprint of chosen) {
@@ -207,7 +206,7 @@ function withTargets(
     left -= targets.unverified;
     dials.push({ fingerprint, targets: targets.dial, trading });
   }
-  return { dials, unverifiedLeft: left };
+  return { dials, retire: [], more: false, unverifiedLeft: left, random };
 }
 
 // g[impl dial.unverified]

@@ -68,9 +68,8 @@ export function byReach(book: Book, fingerprints: readonly string[]): readonly s
     const seenAt = kind === 0 ? (row?.lastSeenAt ?? '') : '';
     return { fingerprint, rank: 2 * kind + Number(row?.metered === true), seenAt };
   });
-  const latestFirst = (left: string, right: string) => Number(left < right) - Number(left > right);
   return ranked
-    .sort((left, right) => left.rank - right.rank || latestFirst(left.seenAt, right.seenAt))
+    .sort((left, right) => left.rank - right.rank || compareText(right.seenAt, left.seenAt))
     .map(({ fingerprint }) => fingerprint);
 }
 
@@ -80,4 +79,8 @@ export function lastReached(book: Book, linked: LinksView['linked'] = {}): reado
     (fingerprint) => linked[fingerprint] === undefined && hasAnswered(book[fingerprint]),
   );
   return byReach(book, answered).slice(0, lastReachedMax);
+}
+
+export function compareText(left: string, right: string): number {
+  return Number(left > right) - Number(left < right);
 }

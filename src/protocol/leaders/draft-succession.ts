@@ -15,14 +15,14 @@ import { refusalOf } from '../problems/refusal-table.ts';
 import { refuseWithSteps } from '../problems/refusals.ts';
 import { run, say, step } from '../problems/wording.ts';
 import type {
-  FirstTerm,
-  NextTerm,
   Payload,
+  Recovery,
   Refusal,
   Result,
   Standby,
   Succession,
   SuccessionChange,
+  Terms,
   VersionId,
 } from '../types.ts';
 import { chainHash, type GrantSigner, recoveryBytes, signGrant, successionOf } from './terms.ts';
@@ -101,7 +101,7 @@ function addStandby(current: Payload, fingerprint: string, signer: TermsSigner):
     );
   }
   const rank = Math.max(0, ...standby.map((other) => other.rank)) + 1;
-  const granted = grantFor(current, { issue: current.issue ?? 1, rank, fingerprint }, signer);
+  const granted = grantFor(current, current.issue ?? 1, { rank, leader_fp: fingerprint }, signer);
   return kept(current, {
     ...successionOf(current),
     terms: chainOf(current, signer),
@@ -133,7 +133,7 @@ function handOver(
     return kept(current, handingOver(current, [granted, ...others], signer));
   }
   if ((current.terms?.length ?? 1) >= termsMax) return chainIsFull;
-  const granted = grantFor(current, { issue: current.issue ?? 1, rank: 0, fingerprint: fp }, signer);
+  const granted = grantFor(current, current.issue ?? 1, { rank: 0, leader_fp: fp }, signer);
   return kept(current, handingOver(current, [granted, ...others], signer));
 }
 
@@ -189,14 +189,13 @@ function takeOver(
     // g[impl recovery.standbys]
     // The key that is ended may have named them.
     const standby = current.leader_fp === own ? (current.standby ?? []) : [];
-    const term = recoveryTerm(after ?? baseOf(current), recovery.number, recovery.grant, signer);
-    return begun({ ...current, standby }, [term], null, signer);
+    return recover({ ...current, standby }, recovery, after ?? baseOf(current), signer);
   }
   if (current.leader_fp === own) return takeBackHandOver(current, signer, now);
   const granted = current.standby?.find(({ leader_fp }) => leader_fp === own);
   const base = after ?? baseOf(current);
   if (granted?.recovery !== undefined)
-    return begun(current, [recoveryTerm(base, granted.recovery, granted.grant, signer)], null, signer);
+    return recover(current, { number: granted.recovery, grant: granted.grant }, base, signer);
   if (granted !== undefined) return begin(current, granted, base, signer);
   const former = (current.terms ?? []).map(({ leader_key }) => leader_key).lastIndexOf(signer.publicKey);
   if (former >= 0) return leadAgain(current, former, base, signer);
@@ -216,9 +215,12 @@ function begin(
   const { terms, issue = 1 } = current;
   assert(terms !== undefined, 'a leader that names standbys names the terms too');
   if (terms.length >= termsMax) return chainIsFull;
-  const next: NextTerm = { issue, rank, leader_key: signer.publicKey, grant, after };
-  const [first, ...others] = terms;
-  return begun(current, [first, ...others, next], null, signer);
+  return begun(
+    current,
+    [...terms, { issue, rank, leader_key: signer.publicKey, grant, after }],
+    null,
+    signer,
+  );
 }
 
 // g[impl terms.former-leader]
@@ -247,37 +249,28 @@ function takeBackHandOver(current: Payload, signer: TermsSigner, now: number): S
 /** Begins a term of this node. The other standbys keep their ranks with grants signed by this node. */
 function begun(
   current: Payload,
-  terms: readonly [FirstTerm, ...NextTerm[]],
+  terms: Terms,
   reissue: { readonly issue: number; readonly after: VersionId } | null,
   signer: TermsSigner,
 ): SuccessionResult {
   const { recovery_key, standby = [] } = current;
   const leading = { grove_id: current.grove_id, terms };
   const others = standby.filter(({ rank, leader_fp }) => rank > 0 && leader_fp !== signer.fingerprint);
-  const granted = others.map(({ rank, leader_fp }) =>
-    grantFor(leading, { issue: reissue?.issue ?? 1, rank, fingerprint: leader_fp }, signer),
-  );
-  return {
-    ok: true,
-    value: {
-      leader_fp: signer.fingerprint,
-      succession: {
-        ...reissue,
-        ...(granted.length === 0 ? {} : { standby: granted }),
-        terms,
-        ...(recovery_key === undefined ? {} : { recovery_key }),
-      },
-    },
+  const granted = others.map((other) => grantFor(leading, reissue?.issue ?? 1, other, signer));
+  const succession = {
+    ...reissue,
+    ...(granted.length === 0 ? {} : { standby: granted }),
+    terms,
+    ...(recovery_key === undefined ? {} : { recovery_key }),
   };
+  return { ok: true, value: { leader_fp: signer.fingerprint, succession } };
 }
 
 /** A new issue number withdraws all grants, and the remaining standbys get new ones. */
 function reissued(current: Payload, staying: readonly Standby[], signer: TermsSigner): Succession {
   const { recovery_key } = current;
   const issue = (current.issue ?? 1) + 1;
-  const standby = staying
-    .filter(({ rank }) => rank > 0)
-    .map(({ rank, leader_fp }) => grantFor(current, { issue, rank, fingerprint: leader_fp }, signer));
+  const standby = staying.filter(({ rank }) => rank > 0).map((one) => grantFor(current, issue, one, signer));
   return {
     issue,
     after: baseOf(current),
@@ -289,30 +282,23 @@ function reissued(current: Payload, staying: readonly Standby[], signer: TermsSi
 
 function grantFor(
   { grove_id, terms }: Pick<Payload, 'grove_id' | 'terms'>,
-  {
-    issue,
-    rank,
-    fingerprint,
-  }: { readonly issue: number; readonly rank: number; readonly fingerprint: string },
+  issue: number,
+  { rank, leader_fp }: Pick<Standby, 'rank' | 'leader_fp'>,
   signer: TermsSigner,
 ): Standby {
   const on = chainHash(terms ?? [{ leader_key: signer.publicKey }]);
-  const grant = signGrant({ groveId: grove_id, on, issue, rank, leaderFingerprint: fingerprint }, signer);
-  return { rank, leader_fp: fingerprint, grant };
+  const grant = signGrant({ groveId: grove_id, on, issue, rank, leaderFingerprint: leader_fp }, signer);
+  return { rank, leader_fp, grant };
 }
 
 /** The leader's own chain. The founder's payloads need not name it, but those with standbys do: the next chain begins with it. */
-function chainOf({ terms }: Payload, { publicKey }: TermsSigner): readonly [FirstTerm, ...NextTerm[]] {
+function chainOf({ terms }: Payload, { publicKey }: TermsSigner): Terms {
   return terms ?? [{ leader_key: publicKey }];
 }
 
-function recoveryTerm(
-  after: VersionId,
-  recovery: number,
-  grant: string,
-  { publicKey }: TermsSigner,
-): FirstTerm {
-  return { recovery, leader_key: publicKey, grant, after };
+/** Begins a new chain with a grant of the recovery key. */
+function recover(current: Payload, { number, grant }: Recovery, after: VersionId, signer: TermsSigner) {
+  return begun(current, [{ recovery: number, leader_key: signer.publicKey, grant, after }], null, signer);
 }
 
 /** The payload that a new term or issue builds on. It reveals payloads that others published in parallel. */
@@ -335,7 +321,7 @@ export function nextRecovery({ terms }: Succession): number {
 function recoveryProblem(
   current: Payload,
   fingerprint: string,
-  { number, grant }: { readonly number: number; readonly grant: string },
+  { number, grant }: Recovery,
   signer: TermsSigner,
 ): Refused | null {
   const { recovery_key, grove_id } = current;

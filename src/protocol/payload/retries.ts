@@ -32,6 +32,9 @@ const noBaseWithReturns: VersionId = { ...noBase, hash: 'f'.repeat(64) };
 /** The placeholder beside resumes. */
 const noBaseWithResumes: VersionId = { ...noBase, hash: 'e'.repeat(64) };
 
+/** What stands inside `after` without being part of that version. */
+const guestFields = ['retries', 'restarts', 'resumes', 'displaced', 'returns'];
+
 const requestKinds = ['retry', 'restart', 'resume'] as const;
 export type RequestKind = (typeof requestKinds)[number];
 
@@ -68,16 +71,9 @@ export function afterWithRetries(
 /** Removes the requests, a displaced trial, the marks of returns and the placeholder `noBase` from the field `after`. */
 export function afterWithoutRetries(after: VersionId): Pick<Succession, 'after'> {
   if (!('retries' in after || 'resumes' in after || 'returns' in after)) return { after };
-  const {
-    retries: _retries,
-    restarts: _restarts,
-    resumes: _resumes,
-    displaced: _displaced,
-    returns: _returns,
-    ...base
-  } = { retries: null, restarts: null, resumes: null, displaced: null, returns: null, ...after };
+  const base = Object.fromEntries(Object.entries(after).filter(([name]) => !guestFields.includes(name)));
   const isPlaceholder = [noBase, noBaseWithReturns, noBaseWithResumes].some(({ hash }) => hash === base.hash);
-  return isPlaceholder ? {} : { after: base };
+  return isPlaceholder ? {} : { after: base as VersionId };
 }
 
 // g[impl retry.field]
