@@ -23,7 +23,7 @@ export function writePayload(
   const signature = hexToBytes(commit.signature, 64);
   const body = () => {
     // g[impl membership.instead]
-    if (commit.leaves !== undefined) forgetGrove(tables, commit.leaves);
+    if (commit.leaves !== undefined) forgetGrove(connection, tables, commit.leaves);
     const current = tables.membership.current();
     assertGoesForward(current, commit);
     if (current !== null && !isSameTermChain(current, commit.version)) {
@@ -116,12 +116,26 @@ function isSameList(some: readonly Member[] | null, others: readonly Member[]): 
 // g[impl store.leave]
 export function leave(connection: SqlConnection, tables: GroveTables, floor: GroveFloor): void {
   connection.write(() => {
-    forgetGrove(tables, floor);
+    forgetGrove(connection, tables, floor);
     tables.notes.clearLabels();
   });
 }
 
-function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
+/** The tables that end with the membership, beside those that clear a cache of their own. */
+const plainTables = [
+  'grove_messages',
+  'grove_former_members',
+  'grove_former_readers',
+  'grove_leading_keys',
+  'grove_notes',
+  'grove_peers',
+  'grove_reports',
+  'grove_parked_payloads',
+  'grove_refused_payloads',
+  'grove_replaced',
+];
+
+function forgetGrove(connection: SqlConnection, tables: GroveTables, floor: GroveFloor): void {
   tables.listed.members = null;
   const current = tables.membership.current();
   if (current !== null) {
@@ -137,16 +151,8 @@ function forgetGrove(tables: GroveTables, floor: GroveFloor): void {
   tables.history.clear();
   tables.params.clear();
   tables.facts.clear();
-  tables.messages.clear();
-  tables.formerMembers.clear();
-  tables.leadingKeys.clear();
-  tables.notes.clear();
-  tables.peers.clear();
-  tables.reports.clear();
-  tables.parked.clear();
-  tables.refused.clear();
   tables.evidence.clear();
-  tables.replaced.clear();
+  for (const table of plainTables) connection.execute(`DELETE FROM ${table}`);
   tables.follower?.clear();
 }
 

@@ -22,7 +22,6 @@ export interface FormerMembersTable extends Pick<GroveStore, 'formerMembers' | '
   }): void;
   /** Remembers what members knew when they left a group or lost a role. */
   noteFormerReaders(exposures: readonly Exposure[]): void;
-  clear(): void;
 }
 
 export function formerMembersTable(connection: SqlConnection): FormerMembersTable {
@@ -69,10 +68,6 @@ export function formerMembersTable(connection: SqlConnection): FormerMembersTabl
     noteFormerReaders: (exposures) => {
       for (const exposure of exposures) rememberReader.run(JSON.stringify(exposure));
       if (exposures.length > 0) pruneReaders.run();
-    },
-    clear: () => {
-      connection.execute('DELETE FROM grove_former_members');
-      connection.execute('DELETE FROM grove_former_readers');
     },
   };
 }

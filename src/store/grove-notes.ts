@@ -16,10 +16,9 @@ type NoteRow = { readonly name: string; readonly json: string };
 export interface NotesTable
   extends Omit<NotesStore, 'keepNotes' | 'chooseLabel'>,
     Writes<'keepNotes' | 'chooseLabel'> {
-  /** These four are parts of the caller's transaction. */
+  /** These three are parts of the caller's transaction. */
   put(notes: NoteChanges): void;
   putLabels(labels: readonly string[]): void;
-  clear(): void;
   clearLabels(): void;
 }
 
@@ -72,7 +71,6 @@ export function notesTable(connection: SqlConnection, damage: DamageReport): Not
       for (const label of labels) insertLabel.run(label);
       pruneLabels.run();
     },
-    clear: () => connection.execute('DELETE FROM grove_notes'),
     clearLabels: () => {
       connection.execute('DELETE FROM grove_former_labels');
       connection.execute('DELETE FROM grove_chosen_labels');

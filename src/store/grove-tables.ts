@@ -14,7 +14,6 @@ import { membershipTable } from './membership.ts';
 import { paramsTable } from './params.ts';
 import { parkedPayloadsTable } from './parked-payloads.ts';
 import { peersTable } from './peers.ts';
-import { refusedPayloadsTable } from './refused-payloads.ts';
 import { replacedTable } from './replaced-payloads.ts';
 import { reportsTable } from './reports.ts';
 import { messagesTable } from './version-messages.ts';
@@ -49,7 +48,6 @@ export function createTables({ durable, relaxed }: Connections, reading: History
     peers: peersTable({ durable, relaxed }),
     reports: reportsTable({ durable, relaxed }, damage),
     parked: parkedPayloadsTable(durable, damage),
-    refused: refusedPayloadsTable({ durable, relaxed }),
     evidence: forkEvidenceTable(durable, damage),
     replaced: replacedTable(durable, damage),
     floors: floorsTable(durable),

@@ -12,7 +12,6 @@ export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Write
   remember(last: StoredVersion | null): void;
   /** A key that is removed again was in use after the operator had called it destroyed. */
   forgetDestroyed(fingerprints: readonly string[]): void;
-  clear(): void;
 }
 
 export function leadingKeysTable(connection: SqlConnection): LeadingKeysTable {
@@ -54,7 +53,6 @@ export function leadingKeysTable(connection: SqlConnection): LeadingKeysTable {
     forgetDestroyed: (fingerprints) => {
       for (const fingerprint of fingerprints) unmark.run(fingerprint);
     },
-    clear: () => connection.execute('DELETE FROM grove_leading_keys'),
   };
 }
 

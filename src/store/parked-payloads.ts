@@ -16,7 +16,6 @@ export interface ParkedPayloadsTable extends Pick<GroveStore, 'parked'>, Writes<
   forgetOvertaken(applied: VersionId): void;
   /** A transaction that removed parked payloads was rolled back: look at the table again. */
   reread(): void;
-  clear(): void;
 }
 
 // g[impl store.parked]
@@ -74,6 +73,5 @@ export function parkedPayloadsTable(connection: SqlConnection, damage: DamageRep
     reread: () => {
       isEmpty = false;
     },
-    clear: () => connection.execute('DELETE FROM grove_parked_payloads'),
   };
 }

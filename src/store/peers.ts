@@ -15,7 +15,6 @@ export interface PeersTable extends Pick<GroveStore, 'peers'>, Writes<'savePeers
    * addresses for the case that they are invited again.
    */
   followPayload(members: readonly Member[], removed: readonly string[]): void;
-  clear(): void;
 }
 
 export function peersTable({ durable, relaxed }: Connections): PeersTable {
@@ -55,11 +54,11 @@ export function peersTable({ durable, relaxed }: Connections): PeersTable {
         if ((count.get()?.rows ?? 0) > peersMax) prune.run();
       });
     }),
-    ...payloadSide(durable),
+    followPayload: payloadFollower(durable),
   };
 }
 
-function payloadSide(durable: SqlConnection): Pick<PeersTable, 'followPayload' | 'clear'> {
+function payloadFollower(durable: SqlConnection): PeersTable['followPayload'] {
   const selectLabels = durable.prepare<Pick<PeerColumns, 'fingerprint' | 'label'>>(
     'SELECT fingerprint, label FROM grove_peers',
   );
@@ -69,16 +68,13 @@ function payloadSide(durable: SqlConnection): Pick<PeersTable, 'followPayload' |
   );
   const removeLabel = durable.prepare('UPDATE grove_peers SET label = NULL WHERE fingerprint = ?');
 
-  return {
-    // g[impl store.labels]
-    followPayload: (members, removed) => {
-      for (const fingerprint of removed) removeLabel.run(fingerprint);
-      const labels = new Map(selectLabels.all().map((row) => [row.fingerprint, row.label]));
-      for (const member of members) {
-        if (labels.get(member.fp) !== member.label) setLabel.run(member.fp, member.label);
-      }
-    },
-    clear: () => durable.execute('DELETE FROM grove_peers'),
+  // g[impl store.labels]
+  return (members, removed) => {
+    for (const fingerprint of removed) removeLabel.run(fingerprint);
+    const labels = new Map(selectLabels.all().map((row) => [row.fingerprint, row.label]));
+    for (const member of members) {
+      if (labels.get(member.fp) !== member.label) setLabel.run(member.fp, member.label);
+    }
   };
 }
 

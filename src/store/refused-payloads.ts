@@ -4,16 +4,11 @@
  */
 import type { GroveStore, RefusedPayload } from '../ports/store.ts';
 import { assert, refusedPayloadsMax } from '../protocol/index.ts';
-import type { Connections } from './database.ts';
-import { type Writes, write } from './write-needs.ts';
-
-export interface RefusedPayloadsTable extends Pick<GroveStore, 'refused'>, Writes<'refuse'> {
-  /** Part of the transaction that leaves the grove. */
-  clear(): void;
-}
+import type { Writer } from './database.ts';
+import { type Declared, reads, write } from './write-needs.ts';
 
 // g[impl store.refused]
-export function refusedPayloadsTable({ durable, relaxed }: Connections): RefusedPayloadsTable {
+export function refusedPayloadsTable(relaxed: Writer): Declared<Pick<GroveStore, 'refused' | 'refuse'>> {
   const select = relaxed.prepare<RefusedPayload>(
     'SELECT hash, reason, until FROM grove_refused_payloads WHERE until_ms > ? ORDER BY until_ms, hash',
   );
@@ -28,14 +23,13 @@ export function refusedPayloadsTable({ durable, relaxed }: Connections): Refused
   );
 
   return {
-    refused: (now) => select.all(toMilliseconds(now)),
+    ...reads({ refused: (now: string) => select.all(toMilliseconds(now)) }),
     refuse: write('droppable', ({ hash, reason, until }) => {
       relaxed.write(() => {
         upsert.run(hash, reason, until, toMilliseconds(until));
         prune.run();
       });
     }),
-    clear: () => durable.execute('DELETE FROM grove_refused_payloads'),
   };
 }
 

@@ -21,7 +21,6 @@ interface ReplacedColumns extends Omit<ReplacedRow, 'undone'> {
 export interface ReplacedTable extends Omit<ReplacedStore, 'noteReplaced'> {
   /** Part of the caller's transaction. */
   put(row: ReplacedRow): void;
-  clear(): void;
 }
 
 export function replacedTable(connection: SqlConnection, damage: DamageReport): ReplacedTable {
@@ -65,6 +64,5 @@ export function replacedTable(connection: SqlConnection, damage: DamageReport): 
       insert.run({ ...row, undoneJson: undone === null ? null : JSON.stringify(undone) });
       prune.run(row.state, rowsMax[row.state]);
     },
-    clear: () => connection.execute('DELETE FROM grove_replaced'),
   };
 }

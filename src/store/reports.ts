@@ -19,8 +19,6 @@ interface ReportColumns {
 export interface ReportsTable extends Pick<GroveStore, 'reports'>, Writes<'keepReports'> {
   /** Part of a payload's transaction: these are no members any more. */
   forget(removed: readonly string[]): void;
-  /** Part of the transaction that leaves the grove. */
-  clear(): void;
 }
 
 // g[impl store.reports]
@@ -63,6 +61,5 @@ export function reportsTable({ durable, relaxed }: Connections, damage: DamageRe
     forget: (removed) => {
       for (const fingerprint of removed) remove.run(fingerprint);
     },
-    clear: () => durable.execute('DELETE FROM grove_reports'),
   };
 }

@@ -6,7 +6,6 @@ import type { SqlConnection } from './database.ts';
 export interface MessagesTable extends Pick<GroveStore, 'messageOf'> {
   /** Part of the version's transaction. */
   keep(version: VersionId, message: string): void;
-  clear(): void;
 }
 
 // g[impl store.messages]
@@ -25,6 +24,5 @@ export function messagesTable(connection: SqlConnection): MessagesTable {
       prune.run();
       insert.run(hash, seq, message);
     },
-    clear: () => connection.execute('DELETE FROM grove_messages'),
   };
 }
