@@ -168,16 +168,10 @@ const inviteBytesMax = 300 + inviteInvitersMax * 160 + inviteNamesMax * (namedAd
 assert((inviteBytesMax * 4) / 3 <= inviteCharactersMax, 'a full invite fits its bound');
 
 /** The bounds that grow with the number of members. */
-export interface PayloadLimits {
-  readonly membersMax: number;
-  readonly payloadBytesMax: number;
-  readonly payloadBytesLeaderMax: number;
-  readonly lineBytesMax: number;
-  readonly jsonValuesMax: number;
-}
+export type PayloadLimits = Readonly<typeof payloadLimits>;
 
 /** What every node accepts at the default capacity. A simulation of larger groves passes its own limits. */
-export const payloadLimits: PayloadLimits = {
+export const payloadLimits = {
   membersMax,
   payloadBytesMax,
   payloadBytesLeaderMax,

@@ -13,6 +13,7 @@ import { openSqlite } from './open-sqlite.ts';
 import { checkError, StoreError, toStoreError, wrapErrors } from './store-error.ts';
 
 export type SqlValue = string | number | Uint8Array | null;
+type Prepared<Row> = SqliteDatabase.Statement<unknown[], Row>;
 export type SqlParameter = SqlValue | { readonly [name: string]: SqlValue };
 
 /** `full`: a transaction is on the disk when it returns. `normal`: it survives a killed process, not a power failure. */
@@ -245,22 +246,18 @@ export class SqlConnection {
 /** A prepared statement that is compiled on first use, because most nodes never run most statements. */
 export class Statement<Row> {
   readonly #path: string;
-  readonly #prepare: () => SqliteDatabase.Statement<unknown[], Row>;
+  readonly #prepare: () => Prepared<Row>;
   readonly #beforeChange: () => void;
-  #prepared: SqliteDatabase.Statement<unknown[], Row> | null = null;
+  #prepared: Prepared<Row> | null = null;
 
   /** `beforeChange` runs before a statement that changes rows, in a transaction or as one of its own. */
-  constructor(
-    path: string,
-    prepare: () => SqliteDatabase.Statement<unknown[], Row>,
-    beforeChange: () => void,
-  ) {
+  constructor(path: string, prepare: () => Prepared<Row>, beforeChange: () => void) {
     this.#path = path;
     this.#prepare = prepare;
     this.#beforeChange = beforeChange;
   }
 
-  get #statement(): SqliteDatabase.Statement<unknown[], Row> {
+  get #statement(): Prepared<Row> {
     this.#prepared ??= this.#prepare();
     return this.#prepared;
   }

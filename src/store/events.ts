@@ -1,7 +1,7 @@
 /** `node_events`: the event log, which subscribers read from any id on. */
 import type { GroveStore, StoredEvent } from '../ports/store.ts';
 import { assert, groupedBy } from '../protocol/index.ts';
-import type { Json, RequestActor } from '../protocol/types.ts';
+import type { JsonObject, RequestActor } from '../protocol/types.ts';
 import type { DamageReport } from './damage.ts';
 import type { Writer } from './database.ts';
 import { parseJson } from './encoding.ts';
@@ -131,6 +131,6 @@ function toEvent(row: EventColumns, path: string): StoredEvent {
     type: row.type,
     timestamp: row.timestamp,
     ...(row.actor_json === null ? {} : { actor: parseJson<RequestActor>(row.actor_json, path) }),
-    data: parseJson<{ readonly [key: string]: Json }>(row.data_json, path),
+    data: parseJson<JsonObject>(row.data_json, path),
   };
 }

@@ -1,5 +1,5 @@
 /** The interface of the store's log, so that the store does not depend on the daemon's. */
-import type { Json } from '../protocol/types.ts';
+import type { JsonObject } from '../protocol/types.ts';
 
 /** Receives messages for operators, such as a migrated schema or a stale lock. */
-export type StoreLog = (message: string, details: { readonly [key: string]: Json }) => void;
+export type StoreLog = (message: string, details: JsonObject) => void;

@@ -3,7 +3,7 @@
  * secret. A sealed text is `s1.KEY.NONCE.DATA` in base64url: the version, the start of the key's hash (to
  * distinguish a wrong key from damage), a random nonce, and ciphertext with tag.
  */
-import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, type DecipherGCM, randomBytes } from 'node:crypto';
 import { closeSync, constants, fstatSync, lstatSync, openSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { createFileDurably, errorCode } from '../../files/index.ts';
@@ -62,7 +62,8 @@ export function openSecretBox(dataDirectory: string): SecretBox {
       if (keyId(key).toString('base64url') !== id) {
         return refuse('wrong_key', `${path} is not the key this secret was sealed with: ${howToRecover}`);
       }
-      return unseal(key, { nonce: fromText(nonce), data: fromText(data), place });
+      const cipher = createDecipheriv(cipherName, key, fromText(nonce), { authTagLength: tagBytes });
+      return unseal(cipher, fromText(data), place);
     },
   };
 }
@@ -78,14 +79,7 @@ export function isSealedWith(key: Buffer, sealed: string): boolean {
 
 const howToRecover = 'restore it from a backup, or set the secret anew';
 
-interface Sealed {
-  readonly nonce: Buffer;
-  readonly data: Buffer;
-  readonly place: SecretPlace;
-}
-
-function unseal(key: Buffer, { nonce, data, place }: Sealed): Result<string, SecretFailure> {
-  const cipher = createDecipheriv(cipherName, key, nonce, { authTagLength: tagBytes });
+function unseal(cipher: DecipherGCM, data: Buffer, place: SecretPlace): Result<string, SecretFailure> {
   cipher.setAAD(boundTo(place));
   cipher.setAuthTag(data.subarray(-tagBytes));
   try {

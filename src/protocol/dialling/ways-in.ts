@@ -10,7 +10,7 @@
 
 import { isObject } from '../encoding/strict-json.ts';
 import { isListed } from '../payload/member-list.ts';
-import type { Json } from '../types.ts';
+import type { JsonObject } from '../types.ts';
 import { type Book, type BookRow, isLasting, isNamed } from './book.ts';
 import { byReach, missesLeader, type ReachView } from './worth-dialling.ts';
 
@@ -127,11 +127,7 @@ function paceOf(view: WaysView, { asked }: WayIn, isAmongNewest: boolean): numbe
 
 // g[impl dial.introduction]
 /** Whether a payload, which need not be verified yet, lists both nodes of an introduction. */
-export function listsBoth(
-  { members }: { readonly [key: string]: Json },
-  one: string,
-  other: string,
-): boolean {
+export function listsBoth({ members }: JsonObject, one: string, other: string): boolean {
   const lists = (fingerprint: string) =>
     Array.isArray(members) && members.some((member) => isObject(member) && member.fp === fingerprint);
   return lists(one) && lists(other);

@@ -1,6 +1,6 @@
 /** The size of a payload's JSON, without printing it. Successive payloads share most entries, so each entry is measured once. */
 import { memoized } from '../memoized.ts';
-import type { Json } from '../types.ts';
+import type { Json, JsonObject } from '../types.ts';
 import { utf8Length } from './bytes.ts';
 
 export interface JsonSize {
@@ -18,7 +18,7 @@ export function sharesEntries(name: string, field: Json): field is readonly Json
   return Array.isArray(field) && name !== 'params';
 }
 
-export function sizeOfPayload(json: { readonly [key: string]: Json }): JsonSize {
+export function sizeOfPayload(json: JsonObject): JsonSize {
   return sizeOfList(Object.entries(json), ([name, field]) => {
     const { bytes, values } = sharesEntries(name, field) ? sizeOf(field) : sizeOfWhole(field);
     return { bytes: `"${name}":`.length + bytes, values };

@@ -4,7 +4,7 @@
  * verified.
  */
 import { integerMax, jsonDepthMax, nonceDigitsMax, type PayloadLimits, payloadLimits } from '../limits.ts';
-import type { Json, Result } from '../types.ts';
+import type { Json, JsonObject, Result } from '../types.ts';
 
 export type JsonRefusalCode =
   | 'invalid_utf8'
@@ -327,7 +327,7 @@ function isDigit(unit: number): boolean {
   return unit >= digitZero && unit <= digitNine;
 }
 
-export function isObject(value: Json | undefined): value is { readonly [key: string]: Json } {
+export function isObject(value: Json | undefined): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 

@@ -4,6 +4,7 @@ import { sha256Hex } from '../crypto/hash.ts';
 import { fingerprintOfKey, publicKeyRefusal, shortFingerprint } from '../crypto/keys.ts';
 import { parseAddress } from '../dialling/address.ts';
 import { normalisePeerAddress, parseNamedAddress, peerAddressProblem } from '../dialling/named-address.ts';
+import type { PeerTarget } from '../dialling/plan-round.ts';
 import { decodeBase64url, encodeBase64url } from '../encoding/base64.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { printable } from '../encoding/printable.ts';
@@ -12,16 +13,11 @@ import { inviteCharactersMax, inviteInvitersMax, inviteNamesMax, pastedCharacter
 import { isFingerprint, isUuid } from '../payload/names.ts';
 import type { Json, JsonObject, Result } from '../types.ts';
 
-interface Inviter {
-  readonly address: string;
-  readonly fingerprint: string;
-}
-
 export interface Invite {
   /** Where to dial, best first, each with the fingerprint expected there: IP addresses, at most 16. */
-  readonly inviters: readonly Inviter[];
+  readonly inviters: readonly PeerTarget[];
   /** Inviters with host names, at most 4. Absent when there are none. */
-  readonly names?: readonly Inviter[];
+  readonly names?: readonly PeerTarget[];
   readonly leader_fp: string;
   /** 64 hex digits; null in an invite given as ADDR INVITER_FP LEADER_FP. */
   readonly leader_key: string | null;
@@ -148,7 +144,7 @@ function refuseTwo(first: Invite, second: Invite): InviteResult {
 }
 
 /** Where an invite says to dial. Names first: they outlast IP addresses, and one that nobody knows costs a moment. */
-export function invitersOf({ inviters, names = [] }: Invite): readonly Inviter[] {
+export function invitersOf({ inviters, names = [] }: Invite): readonly PeerTarget[] {
   return [...names, ...inviters];
 }
 
@@ -168,7 +164,7 @@ export function inviteFromParts(
 
 function toJson(invite: Invite): JsonObject {
   const { inviters, names = [], leader_fp, leader_key, grove_id, recovery_key } = invite;
-  const plain = (some: readonly Inviter[]) =>
+  const plain = (some: readonly PeerTarget[]) =>
     some.map(({ address, fingerprint }) => ({ address, fingerprint }));
   return {
     inviters: plain(inviters),
@@ -201,9 +197,9 @@ function fromJson(json: JsonObject): Invite | null {
   };
 }
 
-function invitersFromJson(list: Json | undefined): readonly Inviter[] | null {
+function invitersFromJson(list: Json | undefined): readonly PeerTarget[] | null {
   if (!Array.isArray(list)) return null;
-  const read: Inviter[] = [];
+  const read: PeerTarget[] = [];
   for (const inviter of list) {
     if (!isObject(inviter)) return null;
     const { address, fingerprint } = inviter;

@@ -10,14 +10,14 @@ import { isHex } from '../encoding/hex.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { capacityBytesMax, isCapacity, payloadBytesLeaderMax } from '../limits.ts';
 import { say, step, type Wording } from '../problems/wording.ts';
-import type { Capacity, Json, Payload } from '../types.ts';
+import type { Capacity, JsonObject, Payload } from '../types.ts';
 
 const kibibyte = 1_024;
 const mebibyte = 1_048_576;
 
 // g[impl capacity.field]
 /** Undefined also for a field that this program cannot read, which is an unknown part. */
-export function readCapacity({ capacity }: { readonly [key: string]: Json }): Capacity | undefined {
+export function readCapacity({ capacity }: JsonObject): Capacity | undefined {
   if (!isObject(capacity)) return undefined;
   const { bytes, roster } = capacity;
   return isCapacity(bytes) && typeof roster === 'string' && isHex(roster, 64) ? { bytes, roster } : undefined;

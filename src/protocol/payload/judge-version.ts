@@ -14,7 +14,15 @@ import {
   seqJumpMax,
   strictWindowMs,
 } from '../limits.ts';
-import type { AbortReason, Json, Payload, Succession, VersionId, VersionMessage } from '../types.ts';
+import type {
+  AbortReason,
+  Json,
+  JsonObject,
+  Payload,
+  Succession,
+  VersionId,
+  VersionMessage,
+} from '../types.ts';
 import { otherReason } from '../wire/abort-reasons.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
 import { abortReasonOf, describePayloadRefusal, isSeq, validatePayload } from './payload.ts';
@@ -159,7 +167,7 @@ function leaderKeyOf(
 
 interface VerifiedCandidate {
   /** As it was parsed, unknown fields included. */
-  readonly payload: { readonly [key: string]: Json };
+  readonly payload: JsonObject;
   /** From its digest. */
   readonly hash: string;
   readonly canonicalBytes: number;

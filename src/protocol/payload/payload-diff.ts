@@ -4,17 +4,13 @@ import { usesLevels } from '../levels/places.ts';
 import { secretsOf } from '../secrets/secrets.ts';
 import type { HistoryChange, Member, Param, Payload, Secret } from '../types.ts';
 
-export interface ParamSet {
-  readonly name: string;
-  readonly kind: Param['kind'];
+export interface ParamSet extends Omit<Param, 'value'> {
   /** Null when the param is new. */
   readonly oldValue: string | null;
   readonly newValue: string;
 }
 
-export interface ParamUnset {
-  readonly name: string;
-  readonly kind: Param['kind'];
+export interface ParamUnset extends Omit<Param, 'value'> {
   readonly oldValue: string;
 }
 

@@ -1,7 +1,7 @@
 /** A record is a line of a list that holds a JSON object, such as one peer of a tunnel. */
-import type { Json } from '../types.ts';
+import type { Json, JsonObject } from '../types.ts';
 
-export type ListRecord = { readonly [field: string]: Json };
+export type ListRecord = JsonObject;
 
 /** Maps and lists inside each other, the record included. */
 export const recordDepthMax = 8;

@@ -4,7 +4,7 @@
  */
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues, definitionIn } from '../levels/assigned-apps.ts';
-import type { Json, Payload, ReturnMark } from '../types.ts';
+import type { Json, JsonObject, Payload, ReturnMark } from '../types.ts';
 import { isName } from './names.ts';
 import { paramOfApp, shortDigest } from './signed-app.ts';
 
@@ -13,7 +13,7 @@ const leftMax = 32;
 
 // g[impl apps.return-mark]
 /** A mark that this program cannot read excuses nothing. */
-export function readReturns({ after }: { readonly [key: string]: Json }): Pick<Payload, 'returns'> {
+export function readReturns({ after }: JsonObject): Pick<Payload, 'returns'> {
   const listed: readonly Json[] = isObject(after) && Array.isArray(after.returns) ? after.returns : [];
   const returns = listed
     .slice(-returnsMax)

@@ -14,9 +14,9 @@ import { encodeBase64url } from '../encoding/base64.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
-import type { Json } from '../types.ts';
+import type { Json, JsonObject } from '../types.ts';
 
-export type ReportFields = { readonly [field: string]: Json };
+export type ReportFields = JsonObject;
 /** Texts by their digests. */
 export type Chunks = { readonly [digest: string]: string };
 

@@ -4,7 +4,7 @@
  */
 import { utf8Length } from '../encoding/bytes.ts';
 import { isName } from '../payload/names.ts';
-import type { Json } from '../types.ts';
+import type { JsonObject } from '../types.ts';
 
 export interface LeftFile {
   readonly app: string;
@@ -22,7 +22,7 @@ const leftBytesMax = 400;
 const pathCharactersMax = 200;
 
 // g[impl report.left-files]
-export function leftFields(files: readonly LeftFile[], bytesMax: number): { readonly [field: string]: Json } {
+export function leftFields(files: readonly LeftFile[], bytesMax: number): JsonObject {
   const fieldsOf = (left: readonly string[]) => ({
     left: [...left],
     ...(left.length < files.length && { left_cut: files.length - left.length }),
@@ -40,7 +40,7 @@ export function leftFields(files: readonly LeftFile[], bytesMax: number): { read
 }
 
 /** Null when the report has none. An entry of another form counts as cut. */
-export function readLeftFiles({ left, left_cut: cut }: { readonly [field: string]: Json }): LeftFiles | null {
+export function readLeftFiles({ left, left_cut: cut }: JsonObject): LeftFiles | null {
   if (!Array.isArray(left)) return null;
   const named = left.flatMap((entry): LeftFile[] => {
     const [, app = '', path = ''] = /^([^:]+):(\P{C}+)$/u.exec(typeof entry === 'string' ? entry : '') ?? [];

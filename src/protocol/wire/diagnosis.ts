@@ -19,7 +19,7 @@ import { printable } from '../encoding/printable.ts';
 import { isCount, isObject, parseStrictJson } from '../encoding/strict-json.ts';
 import { isFingerprint, isName, isUuid } from '../payload/names.ts';
 import { shortOutput } from '../reports/short-output.ts';
-import type { Json, Result } from '../types.ts';
+import type { Json, JsonObject, Result } from '../types.ts';
 
 export const diagnosisBytesMax = 16_384;
 /** The sealed output in base64, a failure, and the longest route. */
@@ -76,7 +76,7 @@ export type DiagnosisOutcome = Result<Diagnosis, DiagnosisRefusal | 'silent' | '
 
 // g[impl message.diagnosis]
 /** Parses a diagnosis message. Null if a field is invalid; `unknown` for a step of a later release. */
-export function readDiagnosis(value: { readonly [key: string]: Json }): DiagnosisMessage | 'unknown' | null {
+export function readDiagnosis(value: JsonObject): DiagnosisMessage | 'unknown' | null {
   const { id, app, route, body, key, signature } = value;
   const step = diagnosisSteps.find((known) => known === value.step);
   if (step === undefined) return 'unknown';

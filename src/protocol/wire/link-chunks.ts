@@ -8,7 +8,7 @@
 import { utf8Bytes } from '../encoding/bytes.ts';
 import { chunkCharactersMax, reportChunksMax } from '../limits.ts';
 import { carriedChunks, chunkDigest, namedChunks, withChunks } from '../reports/report-attachments.ts';
-import type { Json, Report, ReportsMessage } from '../types.ts';
+import type { JsonObject, Report, ReportsMessage } from '../types.ts';
 
 export interface ChunkMessage {
   readonly type: 'chunk';
@@ -67,7 +67,7 @@ export class LinkChunks {
 }
 
 /** Null for the wrong form. Only printable ASCII is sure to fit a short line when it is handed on. */
-export function readChunk({ text }: { readonly [field: string]: Json }): ChunkMessage | null {
+export function readChunk({ text }: JsonObject): ChunkMessage | null {
   const isChunk = typeof text === 'string' && text.length <= chunkCharactersMax && /^[ -~]+$/.test(text);
   return isChunk ? { type: 'chunk', text } : null;
 }

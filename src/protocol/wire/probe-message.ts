@@ -1,4 +1,4 @@
-import type { Json } from '../types.ts';
+import type { JsonObject } from '../types.ts';
 
 export interface ProbeMessage {
   readonly type: 'probe';
@@ -10,7 +10,7 @@ export interface ProbeMessage {
 
 // g[impl message.probe]
 /** Null when a field is not as it must be. */
-export function readProbe({ id, reached }: { readonly [key: string]: Json }): ProbeMessage | null {
+export function readProbe({ id, reached }: JsonObject): ProbeMessage | null {
   if (typeof id !== 'number' || id < 0) return null;
   if (reached === undefined) return { type: 'probe', id };
   return typeof reached === 'boolean' ? { type: 'probe', id, reached } : null;
