@@ -7,13 +7,13 @@ import {
   isListed,
   listsName,
   type Machine,
-  narrowedTo,
   problemOf,
   problemsOfMembers,
   readableValues,
   secretNames,
   shortFingerprint,
   someOf,
+  withOnly,
 } from '../protocol/index.ts';
 import type { ControlSources } from './control-sources.ts';
 
@@ -50,8 +50,8 @@ function secretsForOthers(parts: ControlSources, labelOf: LabelOf): readonly Pro
     const isOwn =
       system.reporter.watched.has(name) && isListed(system.membership?.members ?? [], ownFingerprint);
     if (watching.length === 0 && !isOwn) return [];
-    const narrowed = narrowedTo(payload, new Set([name]));
-    const lacks = (fp: string) => !readableValues(narrowed(fp), fp).has(name);
+    const narrowed = withOnly(payload, new Set([name]));
+    const lacks = (fp: string) => !readableValues(narrowed, fp).has(name);
     const labels = watching.filter(({ fp }) => lacks(fp)).map(({ fp }) => labelOf(fp));
     return [
       ...(isOwn && lacks(ownFingerprint) ? [problemOf('secret-for-others', name, null)] : []),

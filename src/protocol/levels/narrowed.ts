@@ -11,12 +11,6 @@ export function withOnly(payload: Payload, names: ReadonlySet<string>): Payload 
   };
 }
 
-/** `withOnly` as a lookup by member. All members share the same narrowed payload. */
-export function narrowedTo(payload: Payload, names: ReadonlySet<string>): (fingerprint: string) => Payload {
-  const narrowed = withOnly(payload, names);
-  return () => narrowed;
-}
-
 /** The payload without the values of other params, so that `likenessIn` tells members apart only by these. */
 export function withParamsOnly(payload: Payload, names: ReadonlySet<string>): Payload {
   const isKept = ({ name }: { readonly name: string }) => names.has(name);

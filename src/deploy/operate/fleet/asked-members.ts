@@ -2,14 +2,7 @@
 
 import { delay } from '../../../../actors/index.ts';
 import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
-import {
-  askedBy,
-  changedNames,
-  clockKey,
-  listedApp,
-  narrowedTo,
-  refusalOf,
-} from '../../../protocol/index.ts';
+import { askedBy, changedNames, clockKey, listedApp, refusalOf, withOnly } from '../../../protocol/index.ts';
 import type { Payload, Refusal, Result, RetryScope } from '../../../protocol/types.ts';
 import type { DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
@@ -142,8 +135,8 @@ async function undoneOn(
   const after = currentPayload(parts);
   if (before === null || after === null) return [];
   const names = new Set([scope.param]);
-  const [earlier, later] = [narrowedTo(before, names), narrowedTo(after, names)];
-  const hadValue = ({ fp }: JudgedMember) => changedNames(earlier(fp), later(fp), fp).length === 0;
+  const [earlier, later] = [withOnly(before, names), withOnly(after, names)];
+  const hadValue = ({ fp }: JudgedMember) => changedNames(earlier, later, fp).length === 0;
   const hasUndone = (member: JudgedMember) =>
     hasUndoneParam(member, scope.param) || vanishedWhileTaking(member, scope.param);
   for (let waitedMs = 0; ; waitedMs += lookEveryMs) {
