@@ -2,7 +2,9 @@
  * Ed25519 public keys: their SubjectPublicKeyInfo, the fingerprint that names a node, and which keys and
  * signatures are refused before any library is asked about them.
  */
+
 import { assert } from '../assert.ts';
+import { joinBytes } from '../encoding/bytes.ts';
 import { decodeHex, encodeHex, isHex } from '../encoding/hex.ts';
 import type { Result } from '../types.ts';
 import { sha256Hex } from './hash.ts';
@@ -43,6 +45,11 @@ export function publicKeyRefusal(publicKey: string): KeyRefusal | null {
   return pointIsCanonical(publicKey) ? null : 'non_canonical';
 }
 
+/** Whether a field of a message holds a public key that may be used. */
+export function isPublicKey(value: unknown): value is string {
+  return typeof value === 'string' && publicKeyRefusal(value) === null;
+}
+
 /**
  * Why a signature (hex) is refused without looking at the message: not 64 bytes, an S that is not reduced,
  * or an R that only a forger of ambiguous signatures would choose. Null when the equation decides.
@@ -56,10 +63,7 @@ export function signatureRefusal(signature: string): SignatureRefusal | null {
 /** The 44 bytes of SubjectPublicKeyInfo DER of a raw key (64 hex digits). */
 export function spkiOfKey(publicKey: string): Uint8Array {
   assert(isHex(publicKey, 32), 'a public key is 64 hex digits');
-  const spki = new Uint8Array(spkiBytes);
-  spki.set(spkiPrefix);
-  spki.set(decodeHex(publicKey), spkiPrefix.length);
-  return spki;
+  return joinBytes([spkiPrefix, decodeHex(publicKey)]);
 }
 
 /** The raw key (64 hex digits) in a SubjectPublicKeyInfo, if it is an Ed25519 key we accept. */

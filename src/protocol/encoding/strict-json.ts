@@ -336,6 +336,11 @@ export function isCount(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }
 
+/** Sequence numbers begin at 1. */
+export function isSeq(value: unknown): value is number {
+  return isCount(value) && value >= 1;
+}
+
 export function isListOf(value: Json | undefined, most: number, isOne: (item: Json) => boolean): boolean {
   return Array.isArray(value) && value.length <= most && value.every(isOne);
 }

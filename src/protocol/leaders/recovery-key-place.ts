@@ -43,5 +43,5 @@ export function placeAfterReport(
 /** The field `recovery_key` of a report. */
 export function readRecoveryKeyPlace(value: Json | undefined): RecoveryKeyPlace {
   if (value === 'out') return value;
-  return typeof value === 'string' && isFingerprint(value) ? { keeper: value } : 'unknown';
+  return isFingerprint(value) ? { keeper: value } : 'unknown';
 }

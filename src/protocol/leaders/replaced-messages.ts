@@ -1,9 +1,9 @@
 /** The messages with which members tell their leader of a replaced payload: `replaced` and `set-aside`. */
+
 import { type PayloadVerifier, signatureDomains, signBytes, signedBytes } from '../crypto/signing.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
 import { isHex } from '../encoding/hex.ts';
-import { isObject } from '../encoding/strict-json.ts';
-import { isSeq } from '../payload/payload.ts';
+import { isObject, isSeq } from '../encoding/strict-json.ts';
 import type {
   JsonObject,
   ReplacedClaim,
@@ -23,18 +23,16 @@ export function readReplaced(value: JsonObject): ReplacedMessage | 'unknown' | n
   if (typeof value.step !== 'string') return null;
   const step = [...memberSteps, ...leaderSteps].find((known) => known === value.step);
   if (step === undefined) return 'unknown';
-  if (!isSeq(seq) || typeof hash !== 'string' || !isHex(hash, 32) || typeof left_out !== 'boolean')
-    return null;
+  if (!isSeq(seq) || !isHex(hash, 32) || typeof left_out !== 'boolean') return null;
   if (step === 'asked' || step === 'held' || step === 'told')
     return { type: 'replaced', step, seq, hash, left_out };
-  if (typeof signature !== 'string' || !isHex(signature, 64)) return null;
+  if (!isHex(signature, 64)) return null;
   return { type: 'replaced', step, seq, hash, left_out, signature };
 }
 
 /** Null for a malformed message. */
 export function readSetAside({ payload, signature, leader_key }: JsonObject): SetAsideMessage | null {
-  if (!isObject(payload) || typeof signature !== 'string' || typeof leader_key !== 'string') return null;
-  if (!isHex(signature, 64) || !isHex(leader_key, 32)) return null;
+  if (!isObject(payload) || !isHex(signature, 64) || !isHex(leader_key, 32)) return null;
   return { type: 'set-aside', payload, signature, leader_key };
 }
 

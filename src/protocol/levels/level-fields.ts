@@ -112,7 +112,7 @@ function readPositions(positions: Json | undefined, members: readonly Member[]):
 }
 
 function readPlace({ name, on }: JsonObject): Place | null {
-  if (typeof name !== 'string' || !isName(name)) return null;
+  if (!isName(name)) return null;
   return on === undefined ? { name } : isLevel(on) ? { name, on } : null;
 }
 
@@ -246,5 +246,5 @@ function isLevel(text: Json | undefined): text is string {
 }
 
 function isFingerprints(list: Json): list is readonly string[] {
-  return Array.isArray(list) && list.every((fp) => typeof fp === 'string' && isFingerprint(fp));
+  return Array.isArray(list) && list.every(isFingerprint);
 }

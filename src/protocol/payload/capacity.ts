@@ -20,7 +20,7 @@ const mebibyte = 1_048_576;
 export function readCapacity({ capacity }: JsonObject): Capacity | undefined {
   if (!isObject(capacity)) return undefined;
   const { bytes, roster } = capacity;
-  return isCapacity(bytes) && typeof roster === 'string' && isHex(roster, 64) ? { bytes, roster } : undefined;
+  return isCapacity(bytes) && isHex(roster, 64) ? { bytes, roster } : undefined;
 }
 
 export function capacityOf({ capacity }: Pick<Payload, 'capacity'>): number {

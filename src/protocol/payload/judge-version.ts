@@ -5,6 +5,7 @@
 
 import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
 import { isHex } from '../encoding/hex.ts';
+import { isSeq } from '../encoding/strict-json.ts';
 import { parseTimestamp } from '../encoding/timestamp.ts';
 import { readSuccession, type TermsPins, versionOf } from '../leaders/terms.ts';
 import {
@@ -25,7 +26,7 @@ import type {
 } from '../types.ts';
 import { otherReason } from '../wire/abort-reasons.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
-import { abortReasonOf, describePayloadRefusal, isSeq, validatePayload } from './payload.ts';
+import { abortReasonOf, describePayloadRefusal, validatePayload } from './payload.ts';
 import { isLater, isSameTermChain, versionFrom } from './payload-order.ts';
 
 /** The payload this node holds and the leader it follows. While joining, seq is 0 and the hash is empty. */

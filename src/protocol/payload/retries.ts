@@ -122,7 +122,7 @@ function isRetry(entry: Json): entry is Retry {
     Number.isSafeInteger(seq) &&
     typeof at === 'string' &&
     parseTimestamp(at) !== null &&
-    [app, param].every((name) => name === undefined || (typeof name === 'string' && isName(name))) &&
+    [app, param].every((name) => name === undefined || isName(name)) &&
     (on === undefined || (typeof on === 'string' && labelProblem(on) === null))
   );
 }

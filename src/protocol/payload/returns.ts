@@ -23,7 +23,7 @@ export function readReturns({ after }: JsonObject): Pick<Payload, 'returns'> {
 }
 
 function isMark(entry: Json): entry is ReturnMark {
-  if (!isObject(entry) || typeof entry.app !== 'string' || !isName(entry.app)) return false;
+  if (!isObject(entry) || !isName(entry.app)) return false;
   const isDigest = (one: unknown) => typeof one === 'string' && /^[0-9a-f]{12}$/.test(one);
   return (
     Array.isArray(entry.left) && entry.left.length <= leftMax && [entry.to, ...entry.left].every(isDigest)

@@ -47,10 +47,8 @@ export function encodeRoster(payload: Payload, leader_key: string): Uint8Array |
 }
 
 export function readRoster({ roster, signature, leader_key }: JsonObject): RosterMessage | null {
-  if (!isObject(roster) || typeof signature !== 'string' || typeof leader_key !== 'string') return null;
-  return isHex(signature, 64) && isHex(leader_key, 32)
-    ? { type: 'roster', roster, signature, leader_key }
-    : null;
+  if (!isObject(roster) || !isHex(signature, 64) || !isHex(leader_key, 32)) return null;
+  return { type: 'roster', roster, signature, leader_key };
 }
 
 // g[impl capacity.roster]

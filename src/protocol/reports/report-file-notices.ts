@@ -59,7 +59,7 @@ export function readNotices(field: Json | undefined): readonly FileNotice[] {
   return (Array.isArray(field) ? field : []).flatMap((row) => {
     const [app, word, path, count] = Array.isArray(row) ? row : [];
     const kind = kinds.find((known) => known === word);
-    const isValid = typeof app === 'string' && isName(app) && typeof path === 'string' && isCount(count);
+    const isValid = isName(app) && typeof path === 'string' && isCount(count);
     return isValid && kind !== undefined ? [{ app, kind, path: shownText(path), count }] : [];
   });
 }

@@ -75,8 +75,8 @@ export function dismissedIn(report: object): readonly Json[] {
 function readPart(value: Json): LostPart[] {
   if (!isObject(value)) return [];
   const { app, param } = value;
-  if (typeof app !== 'string' || !isName(app)) return [];
-  return [typeof param === 'string' && isName(param) ? { app, param } : { app }];
+  if (!isName(app)) return [];
+  return [isName(param) ? { app, param } : { app }];
 }
 
 /** The lost parts as a list in words. */

@@ -91,7 +91,6 @@ function readMachine(field: Json | undefined): MachineFacts | null {
 
 function readRepair(row: Json): readonly Repair[] {
   const [app, path, count, seconds] = Array.isArray(row) ? row : [];
-  const isValid =
-    typeof app === 'string' && isName(app) && typeof path === 'string' && isCount(count) && isCount(seconds);
+  const isValid = isName(app) && typeof path === 'string' && isCount(count) && isCount(seconds);
   return isValid ? [{ app, path: shownText(path), count, atMs: seconds * 1_000 }] : [];
 }

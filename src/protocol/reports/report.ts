@@ -4,7 +4,7 @@
  * numbers and the names of `report-details.ts`, but no values or addresses.
  */
 
-import { publicKeyRefusal } from '../crypto/keys.ts';
+import { isPublicKey } from '../crypto/keys.ts';
 import { type PayloadSigner, signatureDomains, signBytes, signedBytes } from '../crypto/signing.ts';
 import { utf8Length } from '../encoding/bytes.ts';
 import { canonicalBytes } from '../encoding/canonical.ts';
@@ -58,10 +58,8 @@ export function reportSignedBytes(report: Report): Uint8Array {
 export function readReport(value: Json): Report | null {
   if (!isObject(value)) return null;
   const { grove_id, key, seq, hash, at, count, lost, apps, problems, signature } = value;
-  const isNamed = typeof grove_id === 'string' && isUuid(grove_id);
-  if (!isNamed || typeof key !== 'string' || publicKeyRefusal(key) !== null) return null;
-  if (typeof signature !== 'string' || !isHex(signature, 64)) return null;
-  if (!isCount(seq) || !isCount(count) || typeof hash !== 'string' || !isHex(hash, 32)) return null;
+  if (!isUuid(grove_id) || !isPublicKey(key) || !isHex(signature, 64)) return null;
+  if (!isCount(seq) || !isCount(count) || !isHex(hash, 32)) return null;
   if (typeof at !== 'string' || parseTimestamp(at) === null) return null;
   if (!isListOf(lost, reportLostMax, isLostMember) || !isListOf(problems, reportProblemsMax, isCode))
     return null;
@@ -81,7 +79,5 @@ function isCode(value: Json): boolean {
 function isLostMember(value: Json): boolean {
   if (!isObject(value)) return false;
   const { fp, since }: JsonObject = value;
-  return (
-    typeof fp === 'string' && isFingerprint(fp) && typeof since === 'string' && parseTimestamp(since) !== null
-  );
+  return isFingerprint(fp) && typeof since === 'string' && parseTimestamp(since) !== null;
 }

@@ -1,7 +1,8 @@
 /** A list of signers as a report has it, and how two lists are compared. A report is short, so it names only the first keys. */
+
 import { sha256Hex } from '../crypto/hash.ts';
 import { utf8Bytes } from '../encoding/bytes.ts';
-import { isObject } from '../encoding/strict-json.ts';
+import { isCount, isObject } from '../encoding/strict-json.ts';
 import type { Json } from '../types.ts';
 import type { SignerList } from './signer-list.ts';
 
@@ -36,7 +37,6 @@ export function readReportedSigners(value: Json | undefined): ReportedSigners | 
   const { count, digest, keys, serial } = value;
   const isShort = (text: Json | undefined): text is string =>
     typeof text === 'string' && text.length === characters && /^[A-Za-z0-9+/]+$/.test(text);
-  const isCount = (number: Json | undefined): number is number => typeof number === 'number' && number >= 0;
   return isCount(count) && isCount(serial) && isShort(digest) && Array.isArray(keys) && keys.every(isShort)
     ? { count, digest, keys: keys.slice(0, keysMax), serial }
     : null;

@@ -5,8 +5,9 @@
  * along a route that the leader names: `open` to the member, its `challenge` back, `run` with that challenge, and the sealed `answer`.
  * The challenge makes a replayed request useless without any clock or stored state, and shows quickly whether the member is there.
  */
+
 import { openSealed, type Recipient, type Sealing, sealFor } from '../crypto/hpke.ts';
-import { fingerprintOfKey, publicKeyRefusal } from '../crypto/keys.ts';
+import { fingerprintOfKey, isPublicKey } from '../crypto/keys.ts';
 import {
   type PayloadSigner,
   type PayloadVerifier,
@@ -80,18 +81,15 @@ export function readDiagnosis(value: JsonObject): DiagnosisMessage | 'unknown' |
   const { id, app, route, body, key, signature } = value;
   const step = diagnosisSteps.find((known) => known === value.step);
   if (step === undefined) return 'unknown';
-  if (typeof id !== 'string' || !isUuid(id) || typeof app !== 'string' || !isName(app)) return null;
-  if (!isRoute(route)) return null;
+  if (!isUuid(id) || !isName(app) || !isRoute(route)) return null;
   if (typeof body !== 'string' || (step !== 'answer' && body.length > challengeCharactersMax)) return null;
-  if (typeof key !== 'string' || publicKeyRefusal(key) !== null) return null;
-  if (typeof signature !== 'string' || !isHex(signature, 64)) return null;
+  if (!isPublicKey(key) || !isHex(signature, 64)) return null;
   return { type: 'diagnosis', step, id, app, route, body, key, signature };
 }
 
 export function isRoute(route: Json | undefined): route is string[] {
   if (!Array.isArray(route) || route.length > diagnosisRouteMax) return false;
-  const isHop = (hop: Json) => typeof hop === 'string' && isFingerprint(hop);
-  return route.every(isHop) && new Set(route).size === route.length;
+  return route.every(isFingerprint) && new Set(route).size === route.length;
 }
 
 /** The route in the direction of this step: its author first. */
