@@ -10,9 +10,8 @@ import { standbysMax, termsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';
 import { shownMember } from '../payload/member-list.ts';
 import { toJson } from '../payload/payload.ts';
-import { type Refused, refuse } from '../payload/refusal.ts';
 import { refusalOf } from '../problems/refusal-table.ts';
-import { refuseWithSteps } from '../problems/refusals.ts';
+import { type Refused, refuse, refuseWithSteps } from '../problems/refusals.ts';
 import { run, say, step } from '../problems/wording.ts';
 import type {
   Payload,

@@ -8,10 +8,9 @@ import { capacityOf, moreRoom } from '../payload/capacity.ts';
 import { isListed, memberFingerprints } from '../payload/member-list.ts';
 import { isFingerprint, isName, isParamKind, isSecretKind, nameRule } from '../payload/names.ts';
 import { paramValueProblem, plainValue, sourceAdvice } from '../payload/param-values.ts';
-import { type Refused, refuse } from '../payload/refusal.ts';
 import { appOfParam } from '../payload/signed-app.ts';
 import { refusalOf } from '../problems/refusal-table.ts';
-import { refuseWithSteps } from '../problems/refusals.ts';
+import { type Refused, refuse, refuseWithSteps } from '../problems/refusals.ts';
 import { say, step } from '../problems/wording.ts';
 import {
   draftSecret,

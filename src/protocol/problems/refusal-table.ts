@@ -1,7 +1,7 @@
 /** The refusals that several parts of a node give. The code that finds one passes only facts, to `refusalOf`. */
 import { printable } from '../encoding/printable.ts';
-import type { Refused } from '../payload/refusal.ts';
 import type { Refusal } from '../types.ts';
+import type { Refused } from './refusals.ts';
 
 const refusalTable = {
   'no-grove': () => ({

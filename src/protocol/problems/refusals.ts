@@ -1,7 +1,18 @@
-/** Refusals whose `details` hold as data what their message says, so that no client has to read the message. */
-import { type Refused, refuse } from '../payload/refusal.ts';
-import type { ErrorCode, Refusal } from '../types.ts';
+/**
+ * The verdict with which a draft refuses a change, and a method a request.
+ * Some refusals have `details` that hold as data what their message says, so that no client has to read the message.
+ */
+import type { ErrorCode, JsonObject, Refusal } from '../types.ts';
 import type { Wording } from './wording.ts';
+
+export interface Refused {
+  readonly ok: false;
+  readonly reason: Refusal;
+}
+
+export function refuse(code: ErrorCode, message: string, details?: JsonObject): Refused {
+  return { ok: false, reason: details === undefined ? { code, message } : { code, message, details } };
+}
 
 /** A refusal that names commands. The page makes its buttons from `details.actions`. */
 export function refuseWithSteps(

@@ -13,7 +13,7 @@ import { paramValueBytesMax } from '../limits.ts';
 import { leaderAndStandbys, shownMember } from '../payload/member-list.ts';
 import { isName, nameRule } from '../payload/names.ts';
 import { paramValueProblem, plainValue } from '../payload/param-values.ts';
-import { type Refused, refuse } from '../payload/refusal.ts';
+import { type Refused, refuse } from '../problems/refusals.ts';
 import type {
   Change,
   Member,
