@@ -320,7 +320,7 @@ class Turn {
   };
 
   take(event: TreeEvent): void {
-    // A machine may pass on an event that is not the tree's.
+    // Like every actor, the tree ignores an event that it does not know.
     (Turn.#handlers[event.type] as Handler<TreeEvent> | undefined)?.(this, event);
   }
 
