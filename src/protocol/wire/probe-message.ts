@@ -1,3 +1,4 @@
+/** The message by which a node asks a linked peer for a new connection to itself, and the peer's answer. */
 import type { JsonObject } from '../types.ts';
 
 export interface ProbeMessage {
