@@ -1,3 +1,4 @@
+/** What a leader keeps true of groups and values, so that every member has exactly one value of each param. */
 import { printable } from '../encoding/printable.ts';
 import { groupsMax, paramsMax } from '../limits.ts';
 import { getOrInsert, memoized } from '../memoized.ts';
