@@ -4,7 +4,7 @@ import { shortFingerprint } from '../../../protocol/index.ts';
 import { releaseTitle } from '../../../text/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { query } from '../data/query.ts';
-import type { OpenDialog } from '../grove/dialog-state.ts';
+import type { DialogOf } from '../grove/dialog-state.ts';
 import { GoingBack } from '../history/going-back.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
@@ -12,7 +12,7 @@ import { Loaded } from '../parts/loaded.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
-type Opened = Extract<OpenDialog, { kind: 'rollback' }>;
+type Opened = DialogOf<'rollback'>;
 type Releases = ResultOf<'/grove/releases'>;
 type Place = Releases['releases'][number]['places'][number];
 

@@ -1,18 +1,14 @@
 /** The dialogs that act on the apps of members: restart, diagnosis and retry. */
 import '../styles/fleet.css';
 import { useState } from 'preact/hooks';
-import type { MemberName, ResultOf } from '../../contract.ts';
+import type { ResultOf } from '../../contract.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
+import type { DialogOf } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Sentence } from '../parts/sentence.tsx';
 
-interface SiteProps {
-  readonly app: string;
-  readonly member: MemberName;
-}
-
-export function RestartDialog({ app, member }: SiteProps) {
+export function RestartDialog({ app, member }: DialogOf<'restart'>) {
   return (
     <ChangeDialog
       title={`Restart ${app} on ${member.label}`}
@@ -30,7 +26,7 @@ export function RestartDialog({ app, member }: SiteProps) {
   );
 }
 
-export function DiagnoseDialog({ app, member }: SiteProps) {
+export function DiagnoseDialog({ app, member }: DialogOf<'diagnose'>) {
   const [diagnosis, setDiagnosis] = useState<ResultOf<'/grove/diagnose'> | null>(null);
   return (
     <Dialog title={`Diagnose ${app} on ${member.label}`}>
@@ -62,15 +58,8 @@ export function DiagnoseDialog({ app, member }: SiteProps) {
   );
 }
 
-interface RetryProps {
-  /** Absent: all apps. */
-  readonly app?: string | undefined;
-  /** Absent: all members. */
-  readonly member?: MemberName | undefined;
-}
-
 /** Asks members to try again what they undid or failed. */
-export function RetryDialog({ app, member }: RetryProps) {
+export function RetryDialog({ app, member }: DialogOf<'retry'>) {
   return (
     <ChangeDialog
       title={`Retry ${app ?? 'all apps'} on ${member?.label ?? 'all members'}`}

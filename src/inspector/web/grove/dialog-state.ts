@@ -5,28 +5,18 @@ import type { JSX } from 'preact';
 import type { Json, MethodName } from '../../contract.ts';
 import { type Member, status } from '../data/node.ts';
 
-/** The dialogs of `dialogs-succession.tsx`. */
-export type SuccessionDialog =
-  | {
-      readonly kind:
-        | 'choose-standby'
-        | 'no-standby'
-        | 'take-back'
-        | 'take-over'
-        | 'found-again'
-        | 'recovery-key';
-    }
-  | { readonly kind: 'standby' | 'hand-over' | 'revoke'; readonly member: Member };
-
-/** A version, or the one that fails on the member with this fingerprint. */
+/** The version that is taken back. */
 export type UndoTarget = { readonly seq: number };
 
 export type OpenDialog =
-  | SuccessionDialog
+  | { readonly kind: 'choose-standby' | 'no-standby' | 'take-back' | 'take-over' }
+  | { readonly kind: 'found-again' | 'recovery-key' }
+  | { readonly kind: 'standby' | 'hand-over' | 'revoke'; readonly member: Member }
   | { readonly kind: 'given'; readonly dialog: JSX.Element }
   | { readonly kind: 'add-machines' }
   | { readonly kind: 'undo'; readonly target: UndoTarget }
   | { readonly kind: 'restart' | 'diagnose'; readonly app: string; readonly member: Member }
+  /** Without `app` all apps, and without `member` all members. */
   | { readonly kind: 'retry'; readonly app?: string | undefined; readonly member?: Member | undefined }
   /** `advised.on`: a group, the start of a member's fingerprint, or undefined for the whole grove. */
   | {
@@ -49,6 +39,8 @@ export type OpenDialog =
     }
   | { readonly kind: 'invite'; readonly label?: string | undefined }
   | { readonly kind: 'rename' | 'invitation' | 'add-address'; readonly member: Member };
+
+export type DialogOf<Kind extends OpenDialog['kind']> = OpenDialog & { readonly kind: Kind };
 
 export const openDialog = signal<OpenDialog | null>(null);
 

@@ -1,74 +1,78 @@
 /** Shows the open dialog by its kind. The page loads this module when the first one is opened. */
 
+import type { ComponentType } from 'preact';
+import { succession } from '../data/node.ts';
 import { RollbackDialog } from '../fleet/rollback-dialog.tsx';
 import { DiagnoseDialog, RestartDialog, RetryDialog } from '../fleet/site-dialogs.tsx';
 import { UndoDialog } from '../history/going-back.tsx';
 import { RevertDialog } from '../history/revert-dialog.tsx';
 import { AddMachinesDialog } from '../members/add-machines.tsx';
+import { ChooseStandbyDialog } from '../members/choose-standby.tsx';
+import { RevokeDialog } from '../members/dialog-revoke.tsx';
 import { AddAddressDialog, InitDialog, LeaveDialog, RenameDialog } from '../members/dialogs-members.tsx';
 import { GroupsDialog } from '../members/groups-dialog.tsx';
 import { InvitationDialog, InviteDialog } from '../members/invite-dialog.tsx';
 import { AcceptJumpDialog } from '../node/dialog-accept-jump.tsx';
 import { JoinDialog } from '../node/dialog-join.tsx';
-import { SuccessionDialogs } from '../node/dialogs-succession.tsx';
+import * as leaders from '../node/dialogs-succession.tsx';
 import { ChangeDialog } from './change-dialog.tsx';
-import { type OpenDialog, openDialog } from './dialog-state.ts';
+import { type DialogOf, type OpenDialog, openDialog } from './dialog-state.ts';
+
+/** What these dialogs offer depends on the standbys, so they wait for those. */
+const aboutStandbys = {
+  'choose-standby': ChooseStandbyDialog,
+  'take-back': leaders.TakeBackDialog,
+  standby: leaders.StandbyDialog,
+  'no-standby': leaders.NoStandbyDialog,
+  'hand-over': leaders.HandOverDialog,
+  revoke: RevokeDialog,
+  'take-over': leaders.TakeOverDialog,
+  'recovery-key': leaders.RecoveryKeyDialog,
+};
+
+/** These are drawn anew for another target. */
+const goingBack = { undo: UndoDialog, revert: RevertDialog, rollback: RollbackDialog };
+
+const dialogs: { readonly [Kind in Exclude<OpenDialog['kind'], 'given'>]: ComponentType<DialogOf<Kind>> } = {
+  ...aboutStandbys,
+  ...goingBack,
+  'add-machines': AddMachinesDialog,
+  groups: GroupsDialog,
+  restart: RestartDialog,
+  diagnose: DiagnoseDialog,
+  retry: RetryDialog,
+  confirm: ConfirmDialog,
+  init: InitDialog,
+  join: JoinDialog,
+  'join-instead': JoinDialog,
+  leave: LeaveDialog,
+  'accept-jump': AcceptJumpDialog,
+  'found-again': leaders.FoundAgainDialog,
+  invite: InviteDialog,
+  invitation: InvitationDialog,
+  'add-address': AddAddressDialog,
+  rename: RenameDialog,
+};
 
 export function Dialogs() {
   const open = openDialog.value;
-  return open === null || open.kind === 'given' ? null : dialogOf(open);
+  if (open === null || open.kind === 'given') return null;
+  if (open.kind in aboutStandbys && succession.value === null) return null;
+  const Shown = dialogs[open.kind] as ComponentType<OpenDialog>;
+  return <Shown key={open.kind in goingBack ? JSON.stringify(open) : undefined} {...open} />;
 }
 
-function dialogOf(open: OpenDialog) {
-  switch (open.kind) {
-    case 'add-machines':
-      return <AddMachinesDialog />;
-    case 'groups':
-      return <GroupsDialog {...open} />;
-    case 'undo':
-      return <UndoDialog key={JSON.stringify(open)} {...open} />;
-    case 'revert':
-      return <RevertDialog key={JSON.stringify(open)} {...open} />;
-    case 'rollback':
-      return <RollbackDialog key={JSON.stringify(open)} {...open} />;
-    case 'restart':
-      return <RestartDialog app={open.app} member={open.member} />;
-    case 'diagnose':
-      return <DiagnoseDialog app={open.app} member={open.member} />;
-    case 'retry':
-      return <RetryDialog app={open.app} member={open.member} />;
-    case 'confirm':
-      return (
-        <ChangeDialog
-          title={open.title}
-          method={open.method}
-          params={() => open.params}
-          submit={open.title}
-          expects={false}
-          said={() => `${open.title}: done.`}
-        >
-          <p>{open.effect}</p>
-        </ChangeDialog>
-      );
-    case 'init':
-      return <InitDialog />;
-    case 'join':
-      return <JoinDialog />;
-    case 'join-instead':
-      return <JoinDialog instead />;
-    case 'leave':
-      return <LeaveDialog />;
-    case 'accept-jump':
-      return <AcceptJumpDialog />;
-    case 'invite':
-      return <InviteDialog replaced={open.label} />;
-    case 'invitation':
-      return <InvitationDialog member={open.member} />;
-    case 'add-address':
-      return <AddAddressDialog member={open.member} />;
-    case 'rename':
-      return <RenameDialog member={open.member} />;
-    default:
-      return <SuccessionDialogs />;
-  }
+function ConfirmDialog({ title, method, params, effect }: DialogOf<'confirm'>) {
+  return (
+    <ChangeDialog
+      title={title}
+      method={method}
+      params={() => params}
+      submit={title}
+      expects={false}
+      said={() => `${title}: done.`}
+    >
+      <p>{effect}</p>
+    </ChangeDialog>
+  );
 }

@@ -1,4 +1,4 @@
-/** Revoking a member, with what that does not end. Loaded with the dialogs about leaders, since it can sign a recovery. */
+/** Revoking a member, with what that does not end. It can sign a recovery, like the dialogs about leaders. */
 import { useState } from 'preact/hooks';
 import { type Member, status, succession } from '../data/node.ts';
 import { notLoaded } from '../data/query.ts';

@@ -3,16 +3,12 @@ import { useState } from 'preact/hooks';
 import { plainLabel } from '../../../text/index.ts';
 import { type Member, stillMembers } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
+import type { DialogOf } from '../grove/dialog-state.ts';
 import { type Group, groupsQuery } from '../params/values.ts';
 import { Field } from '../parts/field.tsx';
 import { GroupField } from './group-field.tsx';
 
-interface GroupsDialogProps {
-  readonly members: readonly Member[];
-  readonly done?: (() => void) | undefined;
-}
-
-export function GroupsDialog({ members: opened, done }: GroupsDialogProps) {
+export function GroupsDialog({ members: opened, done }: DialogOf<'groups'>) {
   const members = stillMembers(opened);
   const keys = new Set(members.map(({ fingerprint }) => fingerprint));
   const chosenIn = (group?: Group) => group?.members.filter(({ fingerprint }) => keys.has(fingerprint)) ?? [];

@@ -7,6 +7,7 @@ import { useDraft } from '../data/drafts.ts';
 import type { Member } from '../data/node.ts';
 import { request } from '../data/request.ts';
 import { basisOf } from '../grove/basis.ts';
+import type { DialogOf } from '../grove/dialog-state.ts';
 import { ActionForm, Refusal } from '../parts/action-form.tsx';
 import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -18,7 +19,7 @@ import { LabelField, useReplacement } from './label-field.tsx';
 type Invited = ResultOf<'/grove/invite'>;
 
 /** `replaced`: the label of the member whose place the new machine is to take. */
-export function InviteDialog({ replaced = '' }: { readonly replaced?: string | undefined }) {
+export function InviteDialog({ label: replaced = '' }: DialogOf<'invite'>) {
   const draft = useDraft(`invite ${replaced}`, { fingerprint: '', label: replaced });
   const { fingerprint, label } = draft.typed;
   const [invited, setInvited] = useState<Invited | null>(null);

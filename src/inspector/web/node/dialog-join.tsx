@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
+import type { DialogOf } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
@@ -15,8 +16,9 @@ interface Parts {
 
 const nothing: Parts = { address: '', inviter: '', leader: '' };
 
-/** `instead`: the node is in a grove, and leaves it for the other one. */
-export function JoinDialog({ instead = false }: { readonly instead?: boolean }) {
+/** `join-instead`: the node is in a grove, and leaves it for the other one. */
+export function JoinDialog({ kind }: DialogOf<'join' | 'join-instead'>) {
+  const instead = kind === 'join-instead';
   const draft = useDraft('join', { invite: '', parts: nothing });
   const { invite, parts } = draft.typed;
   const [rollback, setRollback] = useState(false);

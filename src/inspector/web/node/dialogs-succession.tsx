@@ -9,9 +9,7 @@ import { isStandby, type Member, nameOf, status, succession } from '../data/node
 import { query } from '../data/query.ts';
 import { request } from '../data/request.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
-import { closeDialog, openDialog, type SuccessionDialog } from '../grove/dialog-state.ts';
-import { ChooseStandbyDialog } from '../members/choose-standby.tsx';
-import { RevokeDialog } from '../members/dialog-revoke.tsx';
+import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
@@ -23,34 +21,8 @@ import { RecoveryKeyField, recoveryParams, recoveryProblem } from './recovery-ke
 
 const linksQuery = query<readonly PeerStatus[]>('/page/links');
 
-export function SuccessionDialogs() {
-  const open = openDialog.value as SuccessionDialog;
-  // What these dialogs offer depends on the standbys.
-  if (succession.value === null && open.kind !== 'found-again') return null;
-  switch (open.kind) {
-    case 'choose-standby':
-      return <ChooseStandbyDialog />;
-    case 'take-back':
-      return <TakeBackDialog />;
-    case 'standby':
-      return <StandbyDialog member={open.member} />;
-    case 'no-standby':
-      return <NoStandbyDialog />;
-    case 'hand-over':
-      return <HandOverDialog member={open.member} />;
-    case 'revoke':
-      return <RevokeDialog member={open.member} />;
-    case 'take-over':
-      return <TakeOverDialog />;
-    case 'found-again':
-      return <FoundAgainDialog />;
-    case 'recovery-key':
-      return <RecoveryKeyDialog />;
-  }
-}
-
 /** Adds a standby, or removes it. */
-function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
+export function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
   const [wasStandby] = useState(isStandby(fingerprint));
   if (wasStandby) {
     return (
@@ -86,7 +58,7 @@ function StandbyDialog({ member: { fingerprint, label } }: { readonly member: Me
   );
 }
 
-function NoStandbyDialog() {
+export function NoStandbyDialog() {
   return (
     <ChangeDialog
       title="Have no standby"
@@ -103,7 +75,7 @@ function NoStandbyDialog() {
   );
 }
 
-function HandOverDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
+export function HandOverDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
   const [key, setKey] = useState('');
   return (
     <ChangeDialog
@@ -131,7 +103,7 @@ function HandOverDialog({ member: { fingerprint, label } }: { readonly member: M
   );
 }
 
-function TakeBackDialog() {
+export function TakeBackDialog() {
   return (
     <ChangeDialog
       title="Take back the hand-over"
@@ -150,7 +122,7 @@ function TakeBackDialog() {
   );
 }
 
-function TakeOverDialog() {
+export function TakeOverDialog() {
   const [althoughRemoved, setAlthoughRemoved] = useState(false);
   const [key, setKey] = useState('');
   const known = status.value;
@@ -224,7 +196,7 @@ function TakeOverDialog() {
 
 type Founded = ResultOf<'/grove/found-again'>;
 
-function FoundAgainDialog() {
+export function FoundAgainDialog() {
   const [founded, setFounded] = useState<Founded | null>(null);
   if (founded !== null) return <FoundedDialog {...founded} />;
   return (
@@ -310,7 +282,7 @@ function FoundedDialog({
  * Creates the recovery key, or moves out the one that this node made.
  * A new key is saved before the grove names it: a named key that nobody has could never be replaced.
  */
-function RecoveryKeyDialog() {
+export function RecoveryKeyDialog() {
   // The status can show a key that was just made before `succession` has it.
   const isOnNode = status.value?.problems.some(({ code }) => code === 'recovery-key-on-node') === true;
   const [isNew] = useState(!isOnNode && succession.value?.recovery_key === null);
