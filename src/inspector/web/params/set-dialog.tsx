@@ -5,21 +5,12 @@ import { groveParamKinds, isParamKind } from '../../../protocol/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
 import { basisOf } from '../grove/basis.ts';
-import { closeDialog } from '../grove/dialog-state.ts';
-import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
 import { MemberPicker } from './member-picker.tsx';
 import { SealOthers, sealedOthers } from './other-values.tsx';
-import {
-  announce,
-  isIncomplete,
-  optionParams,
-  PublishFields,
-  plainPublish,
-  submitText,
-} from './publish-options.tsx';
+import { PublishForm, plainPublish } from './publish-options.tsx';
 import {
   inheritedReaders,
   isSecret,
@@ -76,22 +67,15 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
   const others = sealedOthers(typed);
   return (
     <Dialog title={given === '' ? 'Set a param' : `Change ${given}`}>
-      <ActionForm
+      <PublishForm
         method={others.length === 0 ? '/grove/params/set' : '/grove/params/apply'}
-        params={() => ({
-          ...(others.length === 0 ? own : { set: [own, ...others], dry_run: false }),
-          ...optionParams(options),
-        })}
-        disabled={
-          (hasReaders && readers?.length === 0) || isIncomplete(options) || awaitsMembers(typed.level)
-        }
+        params={() => (others.length === 0 ? own : { set: [own, ...others], dry_run: false })}
+        disabled={(hasReaders && readers?.length === 0) || awaitsMembers(typed.level)}
         basis={basisOf([{ name, ...typed.level }], draft.decidedOn)}
-        submit={submitText(options)}
-        cancel={draft.close}
-        done={(answer) => {
-          announce(answer, afterwards(answer));
-          draft.close();
-        }}
+        options={options}
+        change={(next) => change({ options: next })}
+        close={draft.close}
+        afterwards={afterwards}
       >
         <DraftNote draft={draft} />
         {given === '' && (
@@ -144,8 +128,7 @@ export function SetDialog({ name: given = '', level = {} }: Partial<Pick<TypedVa
             Only some members can read {name} now. Every member will be able to read the new value.
           </p>
         )}
-        <PublishFields options={options} change={(next) => change({ options: next })} />
-      </ActionForm>
+      </PublishForm>
     </Dialog>
   );
 }
@@ -169,18 +152,14 @@ export function UnsetDialog({ value }: { readonly value: Value }) {
   const { name } = value;
   return (
     <Dialog title={`Unset ${name}${forLevel(value)}`}>
-      <ActionForm
+      <PublishForm
         method="/grove/params/unset"
-        params={() => ({ name, ...levelParams(value), ...optionParams(options) })}
+        params={() => ({ name, ...levelParams(value) })}
         basis={basisOf([value])}
-        submit={submitText(options, `Unset ${name}`)}
-        disabled={isIncomplete(options)}
+        submit={`Unset ${name}`}
         dangerous
-        cancel={closeDialog}
-        done={(answer) => {
-          announce(answer);
-          closeDialog();
-        }}
+        options={options}
+        change={setOptions}
       >
         <p>
           {value.kind === 'app'
@@ -192,8 +171,7 @@ export function UnsetDialog({ value }: { readonly value: Value }) {
                 : 'Members without a group’s or an own value lose the param, and their apps use their defaults.'}{' '}
           You can revert this in the history.
         </p>
-        <PublishFields options={options} change={setOptions} />
-      </ActionForm>
+      </PublishForm>
     </Dialog>
   );
 }

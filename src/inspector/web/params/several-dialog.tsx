@@ -1,20 +1,12 @@
 /** The dialog for several changes in one version, which members receive together. */
 import { useDraft } from '../data/drafts.ts';
 import { basisOf } from '../grove/basis.ts';
-import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Tick } from '../parts/tick.tsx';
 import { SealOthers, sealedOthers } from './other-values.tsx';
-import {
-  announce,
-  isIncomplete,
-  optionParams,
-  PublishFields,
-  plainPublish,
-  submitText,
-} from './publish-options.tsx';
+import { PublishForm, plainPublish } from './publish-options.tsx';
 import {
   inheritedReaders,
   kindField,
@@ -41,20 +33,17 @@ export function SeveralDialog() {
   const filled = rows.filter(isFilled);
   return (
     <Dialog title="Change several params">
-      <ActionForm
+      <PublishForm
         method="/grove/params/apply"
-        params={() => ({ ...changesOf(filled), ...optionParams(options), dry_run: false })}
+        params={() => ({ ...changesOf(filled), dry_run: false })}
         basis={basisOf(
           filled.map((row) => ({ name: meantName(row.name), ...row.level })),
           draft.decidedOn,
         )}
-        submit={submitText(options)}
-        disabled={isIncomplete(options) || awaitsMembers(level)}
-        cancel={draft.close}
-        done={(answer) => {
-          announce(answer);
-          draft.close();
-        }}
+        disabled={awaitsMembers(level)}
+        options={options}
+        change={(next) => draft.change({ rows, options: next })}
+        close={draft.close}
       >
         <p>All of them are published in one version, or none.</p>
         <DraftNote draft={draft} />
@@ -80,8 +69,7 @@ export function SeveralDialog() {
           level={level}
           change={(next) => setRows(rows.map((row) => ({ ...row, ...moved(row, row.name, next) })))}
         />
-        <PublishFields options={options} change={(next) => draft.change({ rows, options: next })} />
-      </ActionForm>
+      </PublishForm>
     </Dialog>
   );
 }
