@@ -4,7 +4,7 @@ import type { OperatorRefusal } from '../../contract.ts';
 import { feedState, reopenFeed } from '../data/feed.ts';
 import { loadAbout } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
-import { Sentence } from '../parts/sentence.tsx';
+import { Paragraph, Sentence } from '../parts/sentence.tsx';
 
 export function Blocked({ refusal }: { readonly refusal: OperatorRefusal | null }) {
   if (refusal === null) return <p class="starting">Asking the node…</p>;
@@ -21,9 +21,7 @@ export function Blocked({ refusal }: { readonly refusal: OperatorRefusal | null 
   return (
     <main class="blocked">
       <h1>{isSession ? 'This page has no session' : 'The node does not answer'}</h1>
-      <p>
-        <Sentence text={refusal.message} />
-      </p>
+      <Paragraph text={refusal.message} />
       {isSession ? (
         <SignIn />
       ) : (

@@ -13,7 +13,7 @@ import { LongText } from '../parts/long-text.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { Section } from '../parts/section.tsx';
-import { Sentence, sentence } from '../parts/sentence.tsx';
+import { Paragraph, sentence } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './app-dialogs.tsx';
 import { type AppParamShown, type AppRun, appParams, appRuns, appState } from './app-fields.ts';
@@ -76,11 +76,7 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
         <AppActions app={app} details={details} />
       </div>
       {details?.fetch_progress && <p class="faint">Fetched {fetchText(details.fetch_progress)}.</p>}
-      {problem !== null && (
-        <p class="refusal">
-          <Sentence text={problem} />
-        </p>
-      )}
+      {problem !== null && <Paragraph class="refusal" text={problem} />}
       {!isFew && (
         <button type="button" class="link" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
           App params and runs<span class="unseen"> of {name}</span>

@@ -12,7 +12,7 @@ import { DifferenceLines } from '../parts/difference.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { FileText } from '../parts/file-text.tsx';
 import { PreviewBox } from '../parts/preview.tsx';
-import { Sentence } from '../parts/sentence.tsx';
+import { Paragraph } from '../parts/sentence.tsx';
 
 const hint = 'YAML or JSON, as the manual’s page on apps describes it.';
 
@@ -121,9 +121,7 @@ function PreviewOf({ preview }: { readonly preview: Preview }) {
           </div>
         ))}
       {warnings.map((warning) => (
-        <p key={warning} class="warning">
-          <Sentence text={warning} />
-        </p>
+        <Paragraph key={warning} class="warning" text={warning} />
       ))}
     </PreviewBox>
   );

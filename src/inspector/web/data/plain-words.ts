@@ -23,6 +23,15 @@ export function stateWords(status: GroveStatus): Verdict {
   return states[status.state] ?? { word: status.state, tone: 'quiet' };
 }
 
+export function counted(count: number, noun: string): string {
+  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Each name once. */
+export function namesOf(named: readonly { readonly name: string }[] = []): string {
+  return [...new Set(named.map(({ name }) => name))].join(', ');
+}
+
 /** `{name}` stands for a field of the event's data. A fingerprint is shown as the name of its node. */
 const sentences: { readonly [type: string]: string } = {
   'grove.payload-received': 'Version {seq} came from {peer_fp}',

@@ -33,22 +33,16 @@ export function askAbout(timeoutMs = 30_000): Promise<Answer<About>> {
   return withTimeout(timeoutMs, (signal) => fetchJson<About>('/api/about', { signal }));
 }
 
-export async function fetchText(path: string): Promise<Answer<string>> {
-  try {
-    const response = await fetch(path, { credentials: 'same-origin' });
-    const text = await response.text();
-    return response.ok ? { ok: true, value: text } : { ok: false, refusal: refusalOf(response.status, text) };
-  } catch {
-    return unreachable;
-  }
+export function fetchJson<Result>(path: string, options?: RequestInit): Promise<Answer<Result>> {
+  return fetchAs<Result>(JSON.parse, path, options);
 }
 
-export async function fetchJson<Result>(path: string, options: RequestInit = {}): Promise<Answer<Result>> {
+export async function fetchAs<Value>(parse: (text: string) => Value, path: string, options?: RequestInit) {
   try {
     const response = await fetch(path, { credentials: 'same-origin', ...options });
     const text = await response.text();
-    if (!response.ok) return { ok: false, refusal: refusalOf(response.status, text) };
-    return { ok: true, value: JSON.parse(text) as Result };
+    if (!response.ok) return { ok: false, refusal: refusalOf(response.status, text) } as const;
+    return { ok: true, value: parse(text) } as const;
   } catch {
     return unreachable;
   }

@@ -12,6 +12,7 @@ import {
   runsWords,
 } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
+import type { DialogOf } from '../grove/dialog-state.ts';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { momentText } from '../parts/time.tsx';
 import { ReleaseTitle } from './releases.tsx';
@@ -92,11 +93,11 @@ export function AppLine({ app: shown, member, status, children }: AppLineProps) 
         <td>{running && <ReleaseTitle release={running} />}</td>
         <td>{(!running || values.length > 0) && <bdi class="mono">{runsWords(runs)}</bdi>}</td>
         <td class="app-buttons">
-          {isRetriable(state) && <RetryButton status={status} app={app} member={member} />}
+          {isRetriable(state) && <AppButton kind="retry" status={status} app={app} member={member} />}
           {!notRestarted.includes(state) && (
-            <SiteButton kind="restart" status={status} app={app} member={member} />
+            <AppButton kind="restart" status={status} app={app} member={member} />
           )}
-          <SiteButton kind="diagnose" status={status} app={app} member={member} />
+          <AppButton kind="diagnose" status={status} app={app} member={member} />
         </td>
       </tr>
       {isExplained && (
@@ -126,35 +127,15 @@ export function AppLine({ app: shown, member, status, children }: AppLineProps) 
   );
 }
 
-interface RetryButtonProps {
-  readonly status: StatusInGrove;
-  readonly app?: string;
-  readonly member?: MemberName;
-}
+type AppButtonProps = DialogOf<'retry' | 'restart' | 'diagnose'> & { readonly status: StatusInGrove };
 
-export function RetryButton({ status, app, member }: RetryButtonProps) {
-  if (!leads(status, '/grove/retry')) return null;
-  return (
-    <Opens
-      aria-label={`Retry ${app ?? 'all apps'} on ${member?.label ?? 'all members'}`}
-      dialog={{ kind: 'retry', app, member }}
-    >
-      {app === undefined ? 'Retry all…' : 'Retry…'}
-    </Opens>
-  );
-}
-
-function SiteButton({
-  kind,
-  status,
-  app,
-  member,
-}: Required<RetryButtonProps> & { readonly kind: 'restart' | 'diagnose' }) {
+export function AppButton({ status, ...dialog }: AppButtonProps) {
+  const { kind, app, member } = dialog;
   if (!leads(status, `/grove/${kind}`)) return null;
-  const verb = kind === 'restart' ? 'Restart' : 'Diagnose';
+  const verb = capitalised(kind);
   return (
-    <Opens aria-label={`${verb} ${app} on ${member.label}`} dialog={{ kind, app, member }}>
-      {verb}…
+    <Opens aria-label={`${verb} ${app ?? 'all apps'} on ${member?.label ?? 'all members'}`} dialog={dialog}>
+      {app === undefined ? `${verb} all…` : `${verb}…`}
     </Opens>
   );
 }

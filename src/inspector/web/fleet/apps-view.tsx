@@ -14,7 +14,7 @@ import { MemberLink } from '../parts/member-link.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { Pages, rowsPerPage } from '../parts/pages.tsx';
 import { InGrove, View } from '../parts/view.tsx';
-import { AppLine, AppsTable, RetryButton, StateChip } from './app-line.tsx';
+import { AppButton, AppLine, AppsTable, StateChip } from './app-line.tsx';
 import { AppReleases, hasReleases } from './releases.tsx';
 
 type Fleet = ResultOf<'/grove/apps'>;
@@ -50,7 +50,7 @@ function Apps({ status }: { readonly status: StatusInGrove }) {
     <View
       title="Apps"
       count={reading.value?.apps_count}
-      actions={reading.value?.apps.some(hasRetriable) === true && <RetryButton status={status} />}
+      actions={reading.value?.apps.some(hasRetriable) === true && <AppButton kind="retry" status={status} />}
     >
       <Loaded of={reading} what="the apps">
         {({ apps, apps_count, gaps }) => (
@@ -125,7 +125,7 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Stat
             )}
           </td>
           <td class="app-buttons">
-            {hasRetriable(app) && <RetryButton status={status} app={name} />}
+            {hasRetriable(app) && <AppButton kind="retry" status={status} app={name} />}
             {canRollBack && leads(status, '/grove/rollback') && (
               <Opens aria-label={`Roll back ${name}`} dialog={{ kind: 'rollback', app: name }}>
                 Roll back…

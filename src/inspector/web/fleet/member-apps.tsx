@@ -22,8 +22,7 @@ export function MemberApps({
   const shown = reading.value;
   return (
     <>
-      <dt>Apps</dt>
-      <dd class="member-apps">
+      <Fact name="Apps" class="member-apps">
         <Loaded of={reading} what="the apps">
           {({ apps, apps_gap }) => (
             <>
@@ -44,14 +43,14 @@ export function MemberApps({
             </>
           )}
         </Loaded>
-      </dd>
-      <dt>Machine</dt>
-      <dd class="wrap">
+      </Fact>
+      <Fact name="Machine" class="wrap">
         {shown &&
           (shown.machine ? <Machine machine={shown.machine} /> : <span class="faint">not reported</span>)}
-      </dd>
-      <dt>Host name</dt>
-      <dd class="wrap">{shown && (shown.hostname ?? <span class="faint">not reported</span>)}</dd>
+      </Fact>
+      <Fact name="Host name" class="wrap">
+        {shown && (shown.hostname ?? <span class="faint">not reported</span>)}
+      </Fact>
       <Fact name="Addresses">
         <code class="wrap">{shown && (shown.addresses.join(', ') || 'none known')}</code>
         {shown?.heard_through != null && (

@@ -9,7 +9,7 @@ import { GoingBack } from '../history/going-back.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Loaded } from '../parts/loaded.tsx';
-import { Sentence } from '../parts/sentence.tsx';
+import { Paragraph } from '../parts/sentence.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
 type Opened = DialogOf<'rollback'>;
@@ -73,9 +73,7 @@ function RollbackForm({ app, releases, advised }: Releases & Pick<Opened, 'advis
             </p>
           )}
           {preview?.passed_over?.map(({ release, text }) => (
-            <p key={release.digest} class="note">
-              <Sentence text={text} />
-            </p>
+            <Paragraph key={release.digest} class="note" text={text} />
           ))}
         </>
       )}

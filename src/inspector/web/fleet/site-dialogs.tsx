@@ -6,7 +6,7 @@ import { ChangeDialog } from '../grove/change-dialog.tsx';
 import type { DialogOf } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
-import { Sentence } from '../parts/sentence.tsx';
+import { Paragraph } from '../parts/sentence.tsx';
 
 export function RestartDialog({ app, member }: DialogOf<'restart'>) {
   return (
@@ -40,11 +40,7 @@ export function DiagnoseDialog({ app, member }: DialogOf<'diagnose'>) {
           The member runs the <code>diagnose</code> command of the app's definition. The output is gone when
           you close this dialog.
         </p>
-        {diagnosis?.failure != null && (
-          <p class="note">
-            <Sentence text={diagnosis.failure} />
-          </p>
-        )}
+        {diagnosis?.failure != null && <Paragraph class="note" text={diagnosis.failure} />}
         {diagnosis?.is_cut && (
           <p class="note">
             These are the last 16 KiB of the output. Errors displace stack frames and repeated lines.

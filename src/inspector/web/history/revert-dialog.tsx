@@ -1,6 +1,7 @@
 /** Makes the params what they were at a version, as `seedling-ctl revert` does, after showing what that changes. */
 
 import { useState } from 'preact/hooks';
+import { namesOf } from '../data/plain-words.ts';
 import { type RevertTarget, revertTitle } from '../grove/dialog-state.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { Tick } from '../parts/tick.tsx';
@@ -54,8 +55,4 @@ export function RevertDialog({ seq, hash, names = [], level }: RevertDialogProps
       </GoingBack>
     </Dialog>
   );
-}
-
-function namesOf(secrets: readonly { readonly name: string }[] = []): string {
-  return [...new Set(secrets.map(({ name }) => name))].join(', ');
 }

@@ -5,6 +5,7 @@ import { naturalOrder } from '../../../text/index.ts';
 import type { PeerRow, ReportsGossip, TreeGossip } from '../../contract.ts';
 import { contexts } from '../data/live.ts';
 import { about, nameOf } from '../data/node.ts';
+import { counted } from '../data/plain-words.ts';
 import { ScrollBox } from '../parts/scroll-box.tsx';
 import { addressOfPart, gossipActors, selectedActor, wantedActor } from './selection.ts';
 
@@ -109,10 +110,6 @@ function wayOf({ leader, rank }: ReportsGossip, hop: string | null): string {
   return hop === leader
     ? 'Reports go straight to the leader'
     : `Reports reach the leader through ${nameOf(hop)}`;
-}
-
-function counted(count: number, noun: string): string {
-  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`;
 }
 
 /** By name, so that a peer keeps its row when its link changes. The rows that count peers come last. */

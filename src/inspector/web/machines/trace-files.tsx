@@ -6,7 +6,7 @@ import { notify } from '../app/notices.tsx';
 import { charts, loadCharts } from '../data/charts.ts';
 import { liveTimeline } from '../data/live.ts';
 import { about } from '../data/node.ts';
-import { fetchText } from '../data/request.ts';
+import { fetchAs } from '../data/request.ts';
 import { Icon } from '../parts/icon.tsx';
 import { sentence } from '../parts/sentence.tsx';
 import { forgetTrace, keepTrace, keptTrace } from './kept-trace.ts';
@@ -79,7 +79,7 @@ export async function openFirstTrace(): Promise<void> {
   lostFile.value = kept?.file ?? null;
   forgetTrace();
   if (about.value?.mode !== 'trace') return;
-  const answer = await fetchText('/api/trace');
+  const answer = await fetchAs(String, '/api/trace');
   if (answer.ok) await openTrace(answer.value, 'trace', false);
   else notify(sentence(answer.refusal.message), 'bad');
 }

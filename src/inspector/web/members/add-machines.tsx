@@ -18,7 +18,7 @@ import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
-import { Sentence, sentence } from '../parts/sentence.tsx';
+import { Paragraph, sentence } from '../parts/sentence.tsx';
 import { momentText } from '../parts/time.tsx';
 import { GroupField } from './group-field.tsx';
 import { Arrivals, tokensQuery } from './tokens.tsx';
@@ -155,15 +155,9 @@ function Paste({ created }: { readonly created: Created }) {
         </p>
       </div>
       {created.notes?.map((note) => (
-        <p key={note} class="warning">
-          <Sentence text={note} />
-        </p>
+        <Paragraph key={note} class="warning" text={note} />
       ))}
-      {unreachable !== undefined && (
-        <p class="warning">
-          <Sentence text={unreachable.message} />
-        </p>
-      )}
+      {unreachable !== undefined && <Paragraph class="warning" text={unreachable.message} />}
       <Loaded of={tokensQuery} what="the arrivals">
         {(tokens) => {
           const token = tokens.find(({ id }) => id === created.id);

@@ -1,6 +1,7 @@
 /** Revoking a member, with what that does not end. It can sign a recovery, like the dialogs about leaders. */
 import { useState } from 'preact/hooks';
 import { type Member, status, succession } from '../data/node.ts';
+import { namesOf } from '../data/plain-words.ts';
 import { notLoaded } from '../data/query.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { RecoveryKeyField, recoveryParams, recoveryProblem } from '../node/recovery-key.tsx';
@@ -54,8 +55,6 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
 
 function Dropped({ fingerprint }: Pick<Member, 'fingerprint'>) {
   const isIt = (member?: Member) => member?.fingerprint === fingerprint;
-  const namesOf = (all: readonly { readonly name: string }[] = []) =>
-    [...new Set(all.map(({ name }) => name))].join(', ');
   const values = namesOf(valuesQuery.value.value?.filter(({ member }) => isIt(member)));
   const groups = namesOf(groupsQuery.value.value?.filter(({ members }) => members.some(isIt)));
   const parts = [values && `its own values of ${values}`, groups && `its place in ${groups}`].filter(Boolean);

@@ -130,15 +130,12 @@ function Details({ member, status }: MemberProps) {
           <ShortHex hex={fingerprint} what={`the fingerprint of ${label}`} />
         </Fact>
         {peer !== undefined && (
-          <>
-            <dt>Link</dt>
-            <dd class="wrap">
-              {peer.connected
-                ? `linked with this node over ${peer.carrier === 'tcp' ? 'TCP' : 'QUIC'}`
-                : 'not linked with this node'}
-              {!peer.connected && peer.last_error !== null && <span class="faint">: {peer.last_error}</span>}
-            </dd>
-          </>
+          <Fact name="Link" class="wrap">
+            {peer.connected
+              ? `linked with this node over ${peer.carrier === 'tcp' ? 'TCP' : 'QUIC'}`
+              : 'not linked with this node'}
+            {!peer.connected && peer.last_error !== null && <span class="faint">: {peer.last_error}</span>}
+          </Fact>
         )}
       </dl>
       {member.stand !== 'revoked' && (

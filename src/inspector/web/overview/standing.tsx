@@ -1,11 +1,11 @@
 /** The verdict at the top of the overview, and the members that need an operator, each with its next step. */
 
 import type { GroveStanding, MemberRow, RolloutSentence } from '../../contract.ts';
-import { addressOf } from '../app/route.ts';
 import { Revert, Undo } from '../app/strip.tsx';
 import { categoryTones, leaderVerdict } from '../data/verdict.ts';
 import { Advice } from '../grove/advice.tsx';
 import { CategoryBar, Counts } from '../parts/counts.tsx';
+import { MemberLink } from '../parts/member-link.tsx';
 import { capitalised } from '../parts/sentence.tsx';
 import { Failure } from './failure.tsx';
 
@@ -69,15 +69,7 @@ function Line({ line: { text, next, actions = [], mood }, member }: LineProps) {
   return (
     <li class={member === undefined ? moodTones[mood] : categoryTones[member.stand]}>
       <p>
-        {member !== undefined && (
-          <a
-            href={addressOf('members', {
-              options: { find: member.fingerprint.slice(0, 12), open: member.fingerprint.slice(0, 12) },
-            })}
-          >
-            <bdi>{member.label}</bdi>
-          </a>
-        )}
+        {member !== undefined && <MemberLink member={member} find={member.fingerprint.slice(0, 12)} />}
         {member === undefined ? text : `${member.text_form === 'deed' ? '' : ':'} ${member.text}.`}
       </p>
       {next !== null && isAdvised && (

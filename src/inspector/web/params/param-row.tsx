@@ -5,15 +5,17 @@ import { listedValue } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf } from '../app/route.ts';
 import type { Member } from '../data/node.ts';
+import { counted } from '../data/plain-words.ts';
 import { isFound } from '../grove/find.tsx';
 import { isolated } from '../history/change-list.tsx';
 import { ParamHistory } from '../history/timeline.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { LongText } from '../parts/long-text.tsx';
+import { MemberLink } from '../parts/member-link.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { SetDialog, UnsetDialog } from './set-dialog.tsx';
 import { isSecret } from './typed-value.ts';
-import { forLevel, levelKey, membersText, type Value, valuesNamed } from './values.ts';
+import { forLevel, levelKey, type Value, valuesNamed } from './values.ts';
 
 interface ParamRowProps {
   readonly name: string;
@@ -98,7 +100,7 @@ function LevelRow({ value, holder, isOnly, canChange }: LevelRowProps) {
         {value.unset !== true && isSecret(value) ? (
           <em class="faint">
             secret, for{' '}
-            {for_all === true || readers === undefined ? 'every member' : membersText(readers.length)}
+            {for_all === true || readers === undefined ? 'every member' : counted(readers.length, 'member')}
             {for_all !== true && reader_labels !== undefined && (
               <>
                 : <LongText text={reader_labels.map(isolated).join(', ')} what={`the readers of ${what}`} />
@@ -116,18 +118,14 @@ function LevelRow({ value, holder, isOnly, canChange }: LevelRowProps) {
             group <bdi>{group}</bdi>
           </a>
         )}
-        {member !== undefined && (
-          <a href={addressOf('members', { options: { find: member.label } })}>
-            <bdi>{member.label}</bdi>
-          </a>
-        )}
+        {member !== undefined && <MemberLink member={member} unfolds={false} />}
         {isOfGrove && <span>{isRestricted ? 'its readers' : isOnly ? 'everybody' : 'everybody else'}</span>}
         <span class="faint">
           {member !== undefined
             ? 'own value'
             : members_count === undefined || isRestricted
               ? ''
-              : membersText(members_count)}
+              : counted(members_count, 'member')}
         </span>
         {isWithheld && <span class="faint">{isolated(holder.label)} cannot read it</span>}
       </span>

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { groveParamKinds, isParamKind } from '../../../protocol/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
+import { counted } from '../data/plain-words.ts';
 import { basisOf } from '../grove/basis.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
@@ -31,7 +32,6 @@ import {
   levelKey,
   levelParams,
   meantName,
-  membersText,
   type Value,
   valueOn,
   valuesNamed,
@@ -144,7 +144,7 @@ function Overridden({ name }: { readonly name: string }) {
   const others = valuesNamed(name).filter((value) => value.tried !== true && levelKey(value) !== '');
   const count = others.reduce((sum, { members_count = 0 }) => sum + members_count, 0);
   if (count === 0) return null;
-  return <p class="hint">Except for {membersText(count)} with a group’s or an own value.</p>;
+  return <p class="hint">Except for {counted(count, 'member')} with a group’s or an own value.</p>;
 }
 
 export function UnsetDialog({ value }: { readonly value: Value }) {

@@ -1,5 +1,6 @@
 /** The dialog for several changes in one version, which members receive together. */
 import { useDraft } from '../data/drafts.ts';
+import { counted } from '../data/plain-words.ts';
 import { basisOf } from '../grove/basis.ts';
 import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
@@ -16,7 +17,7 @@ import {
   withoutSecret,
 } from './typed-value.ts';
 import { awaitsMembers, LevelField, NameField, ValueField } from './value-fields.tsx';
-import { type Level, levelParams, meantName, membersText, valueOn } from './values.ts';
+import { type Level, levelParams, meantName, valueOn } from './values.ts';
 
 type Row = TypedValue & { readonly isUnset: boolean };
 
@@ -97,7 +98,7 @@ function RowFields({ row, number, isRequired, change }: RowFieldsProps) {
       )}
       {readers !== null && (
         <p class="note" role="status">
-          Like the secret that you named before, it is for {membersText(readers.length)} only.{' '}
+          Like the secret that you named before, it is for {counted(readers.length, 'member')} only.{' '}
           <button type="button" class="link" onClick={() => change({ inherited: null })}>
             Give it to every member
           </button>

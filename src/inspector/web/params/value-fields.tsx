@@ -4,20 +4,13 @@ import { isName } from '../../../protocol/index.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { addressOf } from '../app/route.ts';
 import { type Member, membersQuery } from '../data/node.ts';
+import { counted } from '../data/plain-words.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { Choice } from '../parts/choice.tsx';
 import { Field } from '../parts/field.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
 import { isSecret, moved, type TypedValue, withKind } from './typed-value.ts';
-import {
-  groupsQuery,
-  type Level,
-  meantName,
-  membersText,
-  valueOn,
-  valuesNamed,
-  valuesQuery,
-} from './values.ts';
+import { groupsQuery, type Level, meantName, valueOn, valuesNamed, valuesQuery } from './values.ts';
 
 interface FieldProps {
   readonly label: string;
@@ -125,7 +118,7 @@ function GroupField({ level, change }: LevelProps) {
         required
         {...(chosen === undefined
           ? {}
-          : { hint: `${membersText(chosen.members.length)}. A member's own value comes first.` })}
+          : { hint: `${counted(chosen.members.length, 'member')}. A member's own value comes first.` })}
       />
       {groups?.length === 0 && (
         <p class="hint">

@@ -77,7 +77,3 @@ export function levelParams(level: Level): { readonly on?: string } {
 export function forLevel({ group, member }: Level): string {
   return group !== undefined ? ` for the group ${group}` : member !== undefined ? ` for ${member.label}` : '';
 }
-
-export function membersText(count: number): string {
-  return `${count.toLocaleString('en')} ${count === 1 ? 'member' : 'members'}`;
-}

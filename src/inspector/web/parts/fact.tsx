@@ -1,11 +1,11 @@
 /** One entry of a description list. */
-import type { ComponentChildren } from 'preact';
+import type { ComponentProps } from 'preact';
 
-export function Fact({ name, children }: { readonly name: string; readonly children: ComponentChildren }) {
+export function Fact({ name, ...entry }: { readonly name: string } & ComponentProps<'dd'>) {
   return (
     <>
       <dt>{name}</dt>
-      <dd>{children}</dd>
+      <dd {...entry} />
     </>
   );
 }

@@ -39,6 +39,14 @@ export function Sentence({ text }: { readonly text: string }) {
   return <WithCommands text={sentence(text)} />;
 }
 
+export function Paragraph({ text, class: name }: { readonly text: string; readonly class?: string }) {
+  return (
+    <p class={name}>
+      <Sentence text={text} />
+    </p>
+  );
+}
+
 /** Renders the text, and its commands as code. */
 export function WithCommands({ text }: { readonly text: string }) {
   const parts = splitCommands(withViews(useContext(InDialog) ? withControls(text) : text));
