@@ -27,11 +27,9 @@ export function AppList() {
       id="apps"
       count={list?.length}
       actions={
-        can('/apps/create') && (
-          <Opens dialog={<CreateAppDialog />}>
-            <Icon name="plus" /> Create an app…
-          </Opens>
-        )
+        <Opens needs="/apps/create" dialog={<CreateAppDialog />}>
+          <Icon name="plus" /> Create an app…
+        </Opens>
       }
     >
       <Loaded of={appsQuery} what="the apps">

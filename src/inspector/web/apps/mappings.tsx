@@ -1,6 +1,6 @@
 /** The app params of this node that follow a param, with their state. */
 
-import { can, type Mapping, mappingsQuery, status } from '../data/node.ts';
+import { type Mapping, mappingsQuery, status } from '../data/node.ts';
 import type { Verdict } from '../data/plain-words.ts';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
@@ -25,11 +25,9 @@ export function Mappings() {
       id="mappings"
       count={mappingsQuery.value.value?.length}
       actions={
-        can('/grove/map') && (
-          <Opens dialog={<MapDialog />}>
-            <Icon name="plus" /> Follow…
-          </Opens>
-        )
+        <Opens needs="/grove/map" dialog={<MapDialog />}>
+          <Icon name="plus" /> Follow…
+        </Opens>
       }
     >
       <Loaded of={mappingsQuery} what="the followed params">

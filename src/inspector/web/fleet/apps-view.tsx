@@ -174,31 +174,23 @@ function Members({
   readonly members: FleetApp['members'];
   readonly status: StatusInGrove;
 }) {
-  return (
-    <>
-      {members.map((member) => (
-        <AppLine key={member.fingerprint} app={member} member={member} status={status}>
-          <MemberLink member={member} />
-        </AppLine>
-      ))}
-    </>
-  );
+  return members.map((member) => (
+    <AppLine key={member.fingerprint} app={member} member={member} status={status}>
+      <MemberLink member={member} />
+    </AppLine>
+  ));
 }
 
 function Gaps({ gaps }: Pick<Fleet, 'gaps'>) {
-  return (
-    <>
-      {gaps.map(({ cause, text, members, members_count }) => (
-        <p key={cause} class="note">
-          {members.map((member, place) => (
-            <Fragment key={member.fingerprint}>
-              {place > 0 && ', '}
-              <MemberLink member={member} />
-            </Fragment>
-          ))}
-          {members_count > members.length && ` and ${members_count - members.length} more`}: {text}
-        </p>
+  return gaps.map(({ cause, text, members, members_count }) => (
+    <p key={cause} class="note">
+      {members.map((member, place) => (
+        <Fragment key={member.fingerprint}>
+          {place > 0 && ', '}
+          <MemberLink member={member} />
+        </Fragment>
       ))}
-    </>
-  );
+      {members_count > members.length && ` and ${members_count - members.length} more`}: {text}
+    </p>
+  ));
 }

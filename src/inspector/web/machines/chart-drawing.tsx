@@ -9,9 +9,8 @@ import {
   pathData,
   placedLines,
 } from '../../charts/index.ts';
-import { memo } from '../parts/memo.ts';
 
-export const ChartDrawing = memo(function ChartDrawing({ drawing }: { readonly drawing: PageDrawing }) {
+export function ChartDrawing({ drawing }: { readonly drawing: PageDrawing }) {
   return (
     <>
       {drawing.states.map((state) => (
@@ -40,7 +39,7 @@ export const ChartDrawing = memo(function ChartDrawing({ drawing }: { readonly d
       )}
     </>
   );
-});
+}
 
 function State({ state }: { readonly state: DrawnState }) {
   const { path, kind, depth, x, y, width, height, name } = state;
@@ -75,13 +74,9 @@ function Edge({ edge }: { readonly edge: PageEdge }) {
 }
 
 function Lines({ of }: { readonly of: DrawnState | PageEdge }) {
-  return (
-    <>
-      {placedLines(of).map(({ text, role, transition, x, y }) => (
-        <text key={`${x} ${y}`} class={`line-${role}`} x={x} y={y} data-line={transition ?? undefined}>
-          {text}
-        </text>
-      ))}
-    </>
-  );
+  return placedLines(of).map(({ text, role, transition, x, y }) => (
+    <text key={`${x} ${y}`} class={`line-${role}`} x={x} y={y} data-line={transition ?? undefined}>
+      {text}
+    </text>
+  ));
 }

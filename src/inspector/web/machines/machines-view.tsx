@@ -2,7 +2,7 @@
 import '../styles/machines.css';
 import '../styles/chart.css';
 import '../styles/sequence.css';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useEffect } from 'preact/hooks';
 import { charts, chartsProblem, loadCharts } from '../data/charts.ts';
 import { followMachines } from '../data/live.ts';
 import { about } from '../data/node.ts';
@@ -43,8 +43,6 @@ export function MachinesView() {
     void openFirstTrace();
     return about.value?.mode === 'trace' ? undefined : followMachines();
   }, []);
-  const frame = useRef<HTMLDivElement>(null);
-  useDrop(frame);
   useEffect(followAddress, []);
   const shown = isNarrow.value ? part.value : onWideScreen[part.value];
   const chosen = wantedActor.value ?? selectedMachine.value;
@@ -54,7 +52,7 @@ export function MachinesView() {
     (name) => name !== 'gossip' || timeline.value.isLive,
   );
   return (
-    <div ref={frame} class={`machines show-${shown} ${isDropping.value ? 'dropping' : ''}`}>
+    <div {...dropTarget} class={`machines show-${shown} ${isDropping.value ? 'dropping' : ''}`}>
       <div class="machines-bar">
         <nav class="parts" aria-label="Parts of this view">
           {offered.map((name) => (
@@ -92,30 +90,15 @@ const onWideScreen = {
   details: 'chart',
 } as const;
 
-/** A trace file that is dropped anywhere on the view is opened. */
-function useDrop(frame: { readonly current: HTMLElement | null }): void {
-  // Before the view is painted: the browser itself would open a file that is dropped earlier.
-  useLayoutEffect(() => {
-    const over = new AbortController();
-    const { signal: until } = over;
-    const hover = (isOver: boolean) => (event: Event) => {
-      event.preventDefault();
-      isDropping.value = isOver;
-    };
-    frame.current?.addEventListener('dragover', hover(true), { signal: until });
-    frame.current?.addEventListener('dragleave', hover(false), { signal: until });
-    frame.current?.addEventListener(
-      'drop',
-      (event) => {
-        hover(false)(event);
-        const file = event.dataTransfer?.files[0];
-        if (file !== undefined) void openTraceFile(file);
-      },
-      { signal: until },
-    );
-    return () => over.abort();
-  }, []);
+/** A trace file that is dropped anywhere on the view is opened. Otherwise the browser itself would open it. */
+function takeDrag(event: DragEvent): void {
+  event.preventDefault();
+  isDropping.value = event.type === 'dragover';
+  const file = event.type === 'drop' ? event.dataTransfer?.files[0] : undefined;
+  if (file !== undefined) void openTraceFile(file);
 }
+
+const dropTarget = { onDragOver: takeDrag, onDragLeave: takeDrag, onDrop: takeDrag };
 
 function ShownChart() {
   const chart = selectedChart.value;

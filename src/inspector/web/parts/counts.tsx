@@ -5,21 +5,17 @@ import { addressOf } from '../app/route.ts';
 import { categoryTones, countsInOrder, countWords } from '../data/verdict.ts';
 
 export function Counts({ counts }: { readonly counts: CategoryCounts }) {
-  return (
-    <>
-      {countsInOrder(counts).map(([category, count], place) => (
-        <Fragment key={category}>
-          {place > 0 && ', '}
-          <a
-            class={`count-link ${categoryTones[category]}`}
-            href={addressOf('members', { options: { state: category } })}
-          >
-            {countWords(category, count)}
-          </a>
-        </Fragment>
-      ))}
-    </>
-  );
+  return countsInOrder(counts).map(([category, count], place) => (
+    <Fragment key={category}>
+      {place > 0 && ', '}
+      <a
+        class={`count-link ${categoryTones[category]}`}
+        href={addressOf('members', { options: { state: category } })}
+      >
+        {countWords(category, count)}
+      </a>
+    </Fragment>
+  ));
 }
 
 /** One member of thousands still gets this part of the bar. */

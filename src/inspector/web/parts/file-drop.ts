@@ -13,11 +13,9 @@ export function useFileDrop(take: (file: File) => void): void {
       const file = event.dataTransfer?.files[0];
       if (file !== undefined) take(file);
     };
-    document.addEventListener('dragover', hold);
-    document.addEventListener('drop', drop);
-    return () => {
-      document.removeEventListener('dragover', hold);
-      document.removeEventListener('drop', drop);
-    };
+    const over = new AbortController();
+    document.addEventListener('dragover', hold, { signal: over.signal });
+    document.addEventListener('drop', drop, { signal: over.signal });
+    return () => over.abort();
   }, []);
 }
