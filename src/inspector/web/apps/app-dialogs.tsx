@@ -11,7 +11,7 @@ import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
-import type { AppParamShown } from './app-fields.ts';
+import type { AppParam } from './app-fields.ts';
 import { CreateAppFromDialog } from './definition-dialogs.tsx';
 
 export function CreateAppDialog() {
@@ -66,11 +66,12 @@ export function CreateAppDialog() {
   );
 }
 
-export function SetAppParamDialog({ app, param }: { readonly app: string; readonly param: AppParamShown }) {
-  const { name, isSecret } = param;
-  const begin = param.value ?? '';
+export function SetAppParamDialog({ app, param }: { readonly app: string; readonly param: AppParam }) {
+  const { name, secret: isSecret } = param;
+  const present = param.value ?? param.default_value;
+  const begin = present ?? '';
   const [value, setValue] = useState(begin);
-  const [isEmptyMeant, meanEmpty] = useState(param.isSet && begin === '' && !isSecret);
+  const [isEmptyMeant, meanEmpty] = useState(param.is_set && begin === '' && !isSecret);
   return (
     <ChangeDialog
       title={`Set ${name} of ${app}`}
@@ -93,7 +94,7 @@ export function SetAppParamDialog({ app, param }: { readonly app: string; readon
           name={name}
           value={value}
           change={setValue}
-          present={param.value}
+          present={present}
           whySecret="It is kept and shown as plain text: give the app param the kind password in the definition of the app."
           isEmptyMeant={isEmptyMeant}
           meanEmpty={meanEmpty}

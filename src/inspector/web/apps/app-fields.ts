@@ -70,33 +70,10 @@ export function appRuns(app: ShownApp): readonly AppRun[] {
 
 const runsShown = 5;
 
-export interface AppParamShown {
-  readonly name: string;
-  readonly value: string | null;
-  /** Only while the app runs with another value. Null for none, and for a secret. */
-  readonly runsWith?: string | null | undefined;
-  readonly isSecret: boolean;
-  /** Set here, and no default. */
-  readonly isSet: boolean;
-  /** The grove's param that it follows. */
-  readonly follows: string | null;
-  /** Where that value comes from, unless it is the grove's: `, from the group north`. */
-  readonly from: string;
-}
+export type AppParam = ShownApp['params'][number];
 
-export function appParams({ params }: ShownApp): readonly AppParamShown[] {
-  return params.map((param) => ({
-    name: param.name,
-    value: param.value ?? param.default_value,
-    runsWith: param.runs_with,
-    isSecret: param.secret,
-    isSet: param.is_set,
-    follows: param.grove_param,
-    from: sourceWords(param),
-  }));
-}
-
-function sourceWords({ source, group, tried }: ShownApp['params'][number]): string {
+/** Where a followed value comes from, unless it is the grove's: `, from the group north`. */
+export function sourceWords({ source, group, tried }: AppParam): string {
   const level = source === 'group' ? `, from the group ${group}` : source === 'member' ? ', own value' : '';
   return tried === true ? `${level}, on trial` : level;
 }

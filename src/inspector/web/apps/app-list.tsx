@@ -16,7 +16,7 @@ import { Section } from '../parts/section.tsx';
 import { Paragraph, sentence } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
 import { CreateAppDialog, RemoveAppDialog, SetAppParamDialog } from './app-dialogs.tsx';
-import { type AppParamShown, type AppRun, appParams, appRuns, appState } from './app-fields.ts';
+import { type AppParam, type AppRun, appRuns, appState, sourceWords } from './app-fields.ts';
 import { ChangeAppDialog } from './definition-dialogs.tsx';
 
 export function AppList() {
@@ -81,8 +81,8 @@ function AppItem({ app, isFew }: { readonly app: App; readonly isFew: boolean })
         </button>
       )}
       <ul class="app-params">
-        {(details === null ? [] : appParams(details)).map((param) => (
-          <AppParam key={param.name} app={name} param={param} />
+        {details?.params.map((param) => (
+          <ParamLine key={param.name} app={name} param={param} />
         ))}
       </ul>
       <Runs app={name} runs={details === null ? [] : appRuns(details)} />
@@ -174,8 +174,9 @@ function Runs({ app, runs }: { readonly app: string; readonly runs: readonly App
   );
 }
 
-function AppParam({ app, param }: { readonly app: string; readonly param: AppParamShown }) {
-  const { name, value, runsWith, isSecret, isSet, follows, from } = param;
+function ParamLine({ app, param }: { readonly app: string; readonly param: AppParam }) {
+  // `runs_with` is there only while the app runs with another value. It is null for none, and for a secret.
+  const { name, runs_with: runsWith, secret: isSecret, is_set: isSet, grove_param: follows } = param;
   return (
     <li>
       <span class="param-name">{name}</span>
@@ -183,7 +184,7 @@ function AppParam({ app, param }: { readonly app: string; readonly param: AppPar
         {isSecret ? (
           <em class="faint">secret, never shown</em>
         ) : (
-          <LongText text={value} what={`${name} of ${app}`} />
+          <LongText text={param.value ?? param.default_value} what={`${name} of ${app}`} />
         )}
         {runsWith !== undefined && (
           <div class="runs-with">
@@ -219,7 +220,7 @@ function AppParam({ app, param }: { readonly app: string; readonly param: AppPar
       ) : (
         <span class="faint">
           follows {follows}
-          {from}
+          {sourceWords(param)}
         </span>
       )}
     </li>

@@ -6,7 +6,6 @@ import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { isSecret } from '../params/typed-value.ts';
 import { valuesQuery } from '../params/values.ts';
 import { Field } from '../parts/field.tsx';
-import { appParams } from './app-fields.ts';
 
 export function MapDialog() {
   const names = (appsQuery.value.value ?? []).map(({ app }) => app);
@@ -14,13 +13,13 @@ export function MapDialog() {
   // The list of apps may arrive after the dialog opened.
   const chosenApp = names.find((name) => name === wantedApp) ?? names[0] ?? '';
   const details = chosenApp === '' ? null : shownApp(chosenApp);
-  const free = details === null ? null : appParams(details).filter(({ follows }) => follows === null);
+  const free = details?.params.filter(({ grove_param }) => grove_param === null);
   const [chosenParam, setParam] = useState('');
   const follower = free?.find(({ name }) => name === chosenParam) ?? free?.[0];
   const appParam = follower?.name ?? '';
   // The node refuses to give a secret of the grove to an app param that is not secret itself.
   const params = [...new Map((valuesQuery.value.value ?? []).map((value) => [value.name, value])).values()];
-  const fitting = params.filter((param) => !isSecret(param) || follower?.isSecret === true);
+  const fitting = params.filter((param) => !isSecret(param) || follower?.secret === true);
   const [chosenGroveParam, setGroveParam] = useState('');
   const groveParam = (fitting.find(({ name }) => name === chosenGroveParam) ?? fitting[0])?.name ?? '';
   return (

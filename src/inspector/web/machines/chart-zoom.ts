@@ -4,6 +4,8 @@ import type { Box, Point } from '../../charts/index.ts';
 export interface Zoom {
   fit(): void;
   by(factor: number): void;
+  zoomAt(factor: number, x: number, y: number): void;
+  move(dx: number, dy: number): void;
   /** Brings a box of the drawing to the middle, at a scale that can be read. */
   show(box: Box): void;
   readonly scale: () => number;
@@ -24,6 +26,7 @@ export function createZoom(frame: SVGSVGElement, layer: SVGGElement, drawing: Si
   let x = 0;
   let y = 0;
   let k = 1;
+  const over = new AbortController();
   const apply = (): void => layer.setAttribute('transform', `translate(${x} ${y}) scale(${k})`);
   const size = (): Size => ({ width: frame.clientWidth, height: frame.clientHeight });
 
@@ -58,17 +61,18 @@ export function createZoom(frame: SVGSVGElement, layer: SVGGElement, drawing: Si
       apply();
     },
     scale: () => k,
-    stop: listen(frame, {
-      zoomAt,
-      move: (dx, dy) => {
-        x += dx;
-        y += dy;
-        apply();
-      },
-      fit: () => zoom.fit(),
-      by: (factor) => zoom.by(factor),
-    }),
+    zoomAt,
+    move: (dx, dy) => {
+      x += dx;
+      y += dy;
+      apply();
+    },
+    stop: () => over.abort(),
   };
+  const { signal } = over;
+  frame.addEventListener('wheel', (event) => onWheel(event, frame, zoom), { signal, passive: false });
+  frame.addEventListener('keydown', (event) => onKey(event, zoom), { signal });
+  listenPointers(frame, zoom, signal);
   return zoom;
 }
 
@@ -77,49 +81,33 @@ function placed(wanted: number, first: number, last: number): number {
   return last >= first ? (first + last) / 2 : Math.min(first, Math.max(last, wanted));
 }
 
-interface Moves {
-  zoomAt(factor: number, x: number, y: number): void;
-  move(dx: number, dy: number): void;
-  fit(): void;
-  by(factor: number): void;
-}
-
-function listen(frame: SVGSVGElement, moves: Moves): () => void {
-  const over = new AbortController();
-  const { signal } = over;
-  frame.addEventListener('wheel', (event) => onWheel(event, frame, moves), { signal, passive: false });
-  frame.addEventListener('keydown', (event) => onKey(event, moves), { signal });
-  listenPointers(frame, moves, signal);
-  return () => over.abort();
-}
-
-function onWheel(event: WheelEvent, frame: SVGSVGElement, moves: Moves): void {
+function onWheel(event: WheelEvent, frame: SVGSVGElement, zoom: Zoom): void {
   event.preventDefault();
   const { left, top } = frame.getBoundingClientRect();
-  moves.zoomAt(Math.exp(-event.deltaY * 0.0015), event.clientX - left, event.clientY - top);
+  zoom.zoomAt(Math.exp(-event.deltaY * 0.0015), event.clientX - left, event.clientY - top);
 }
 
 const step = 60;
-const keys: { readonly [key: string]: (moves: Moves) => void } = {
-  '+': (moves) => moves.by(1.25),
-  '=': (moves) => moves.by(1.25),
-  '-': (moves) => moves.by(0.8),
-  '0': (moves) => moves.fit(),
-  ArrowLeft: (moves) => moves.move(step, 0),
-  ArrowRight: (moves) => moves.move(-step, 0),
-  ArrowUp: (moves) => moves.move(0, step),
-  ArrowDown: (moves) => moves.move(0, -step),
+const keys: { readonly [key: string]: (zoom: Zoom) => void } = {
+  '+': (zoom) => zoom.by(1.25),
+  '=': (zoom) => zoom.by(1.25),
+  '-': (zoom) => zoom.by(0.8),
+  '0': (zoom) => zoom.fit(),
+  ArrowLeft: (zoom) => zoom.move(step, 0),
+  ArrowRight: (zoom) => zoom.move(-step, 0),
+  ArrowUp: (zoom) => zoom.move(0, step),
+  ArrowDown: (zoom) => zoom.move(0, -step),
 };
 
-function onKey(event: KeyboardEvent, moves: Moves): void {
+function onKey(event: KeyboardEvent, zoom: Zoom): void {
   const act = event.ctrlKey || event.metaKey || event.altKey ? undefined : keys[event.key];
   if (act === undefined) return;
   event.preventDefault();
-  act(moves);
+  act(zoom);
 }
 
 /** One pointer drags, two pinch. */
-function listenPointers(frame: SVGSVGElement, moves: Moves, signal: AbortSignal): void {
+function listenPointers(frame: SVGSVGElement, zoom: Zoom, signal: AbortSignal): void {
   const pointers = new Map<number, Point>();
   const press = (event: PointerEvent) => {
     pointers.set(event.pointerId, { x: event.clientX, y: event.clientY });
@@ -130,11 +118,11 @@ function listenPointers(frame: SVGSVGElement, moves: Moves, signal: AbortSignal)
     if (before === undefined) return;
     const other = [...pointers].find(([id]) => id !== event.pointerId)?.[1];
     const now = { x: event.clientX, y: event.clientY };
-    if (other === undefined) moves.move(now.x - before.x, now.y - before.y);
+    if (other === undefined) zoom.move(now.x - before.x, now.y - before.y);
     else {
       const { left, top } = frame.getBoundingClientRect();
       const factor = distance(now, other) / Math.max(1, distance(before, other));
-      moves.zoomAt(factor, (now.x + other.x) / 2 - left, (now.y + other.y) / 2 - top);
+      zoom.zoomAt(factor, (now.x + other.x) / 2 - left, (now.y + other.y) / 2 - top);
     }
     pointers.set(event.pointerId, now);
   };

@@ -62,7 +62,9 @@ export function EventRow({ row, lines, columns, isPicked }: EventRowProps) {
         ) : (
           <>
             <span class="unseen">{words}</span>
-            <Picture row={row} columns={columns} />
+            <svg width={columns.rowWidth} height={rowHeight} aria-hidden="true">
+              <Picture row={row} columns={columns} />
+            </svg>
           </>
         )}
       </button>
@@ -71,20 +73,12 @@ export function EventRow({ row, lines, columns, isPicked }: EventRowProps) {
 }
 
 function Picture({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
-  return (
-    <svg width={columns.rowWidth} height={rowHeight} aria-hidden="true">
-      {row.kind === 'lost' ? (
-        <text x="8" y="15">
-          {row.label}
-        </text>
-      ) : (
-        <Arrow row={row} columns={columns} />
-      )}
-    </svg>
-  );
-}
-
-function Arrow({ row, columns }: Pick<EventRowProps, 'row' | 'columns'>) {
+  if (row.kind === 'lost')
+    return (
+      <text x="8" y="15">
+        {row.label}
+      </text>
+    );
   const xOf = (key: string) => ((columns.places.get(key) ?? 0) + 0.5) * columns.width;
   const from = xOf(row.from);
   const room = columns.rowWidth - from;

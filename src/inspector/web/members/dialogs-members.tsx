@@ -7,9 +7,6 @@ import { Field } from '../parts/field.tsx';
 import { Tick } from '../parts/tick.tsx';
 import { LabelField, labelHint, useReplacement } from './label-field.tsx';
 
-/** Accepts upper case and separators; the node normalises the fingerprint. */
-export const fingerprintPattern = '(?:[\\s:.\\-]*[0-9a-fA-F]){64}';
-
 export function InitDialog() {
   const [label, setLabel] = useState(about.value?.hostname ?? '');
   return (

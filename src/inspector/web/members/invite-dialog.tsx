@@ -13,10 +13,12 @@ import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
-import { fingerprintPattern } from './dialogs-members.tsx';
 import { LabelField, useReplacement } from './label-field.tsx';
 
 type Invited = ResultOf<'/grove/invite'>;
+
+/** Accepts upper case and separators; the node normalises the fingerprint. */
+const fingerprintPattern = '(?:[\\s:.\\-]*[0-9a-fA-F]){64}';
 
 /** `replaced`: the label of the member whose place the new machine is to take. */
 export function InviteDialog({ label: replaced = '' }: DialogOf<'invite'>) {
