@@ -10,8 +10,7 @@ import { inspectorUrlFileName, packageVersion } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { collectBundle } from './collect-bundle.ts';
 import { type Door, type DoorOptions, openDoor, openMetricsDoor } from './door.ts';
-import type { FeedBroadcaster } from './feed/feed-broadcaster.ts';
-import { createBroadcaster } from './feed/node-broadcaster.ts';
+import { FeedBroadcaster } from './feed/feed-broadcaster.ts';
 import type { InspectedNode, InspectorLog } from './inspected-node.ts';
 import { createMetrics } from './metrics.ts';
 import type { PublishTimes } from './publish-times.ts';
@@ -44,7 +43,7 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const { fingerprint, version } = node;
   await loadMonitoring();
   const token = loadToken(dataDirectory);
-  const broadcaster = createBroadcaster(options, options.readOnly ? 'read' : 'admin');
+  const broadcaster = new FeedBroadcaster(options, options.readOnly ? 'read' : 'admin');
   const metrics = createMetrics({ node, clock, feeds: broadcaster, publishTimes: options.publishTimes });
   const stopWatching = (): void => {
     metrics.close();

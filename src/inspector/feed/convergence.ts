@@ -5,6 +5,7 @@
  * first hello does not say since when the peer has had it. Those times would measure the announcement, so they are left out.
  */
 import type { InspectionEvent } from 'xstate';
+import type { Clock } from '../../ports/index.ts';
 import { convergencePublishesMax, type Publish, type ReachedMark } from '../contract.ts';
 import { type InspectedActor, machineOf, type ShownSnapshot } from './actors.ts';
 
@@ -27,25 +28,22 @@ interface PeerHolding {
 type Links = readonly PeerHolding[];
 
 export class Convergence {
-  /** Called after every addition. */
-  onMark: ((mark: ReachedMark) => void) | null = null;
-  readonly #now: () => number;
+  readonly #onMark: (mark: ReachedMark) => void;
+  readonly #clock: Clock;
   readonly #ownFingerprint: string;
   /** By link: the highest version that its peer said it holds. */
   readonly #held = new Map<string, number>();
-  #ownSeq = 0;
+  #ownSeq: number;
   /** The links in the last snapshot of the tree. */
   #links: Links = [];
   #publishes: readonly Seen[] = [];
 
-  constructor(ownFingerprint: string, now: () => number) {
+  /** `ownSeq` is the stored version, which is not recorded as a new one. `onMark` is called after every addition. */
+  constructor(ownFingerprint: string, ownSeq: number, clock: Clock, onMark: (mark: ReachedMark) => void) {
     this.#ownFingerprint = ownFingerprint;
-    this.#now = now;
-  }
-
-  /** Sets the stored version, which is not recorded as a new one. */
-  begin(ownSeq: number): void {
     this.#ownSeq = ownSeq;
+    this.#clock = clock;
+    this.#onMark = onMark;
   }
 
   publishes(): readonly Publish[] {
@@ -100,14 +98,14 @@ export class Convergence {
 
   /** A member that reached a version also has all earlier ones. */
   #note(fingerprint: string, seq: number, isNew: boolean, isTimely: (publish: Seen) => boolean): void {
-    const at = this.#now();
+    const at = this.#clock.now();
     if (isNew) {
       const seen: Seen = { seq, at: null, reached: new Map() };
       this.#publishes = [...this.#publishes, seen].slice(-convergencePublishesMax);
     }
     for (const publish of this.#publishes) {
       if (publish.seq <= seq && isTimely(publish) && this.#mark(publish, fingerprint, at)) {
-        this.onMark?.({ seq: publish.seq, fingerprint, at });
+        this.#onMark({ seq: publish.seq, fingerprint, at });
       }
     }
   }

@@ -5,7 +5,7 @@
 
 import type { InspectionEvent } from 'xstate';
 import { withSender } from '../../../machines/index.ts';
-import type { DeployNode } from '../../deploy/method.ts';
+import type { OperatorRole } from '../../operator/index.ts';
 import type { Clock, EventDelivery } from '../../ports/index.ts';
 import {
   type ActorContext,
@@ -16,8 +16,9 @@ import {
   type Past,
   type ReachedMark,
 } from '../contract.ts';
+import type { InspectedNode, InspectorLog } from '../inspected-node.ts';
 import { batchMs, finalContextsKept } from '../limits.ts';
-import type { Rounds } from '../queries/rounds.ts';
+import { Rounds } from '../queries/rounds.ts';
 import { actorsBelow, type InspectedActor, machineOf, recordOf } from './actors.ts';
 import { Convergence } from './convergence.ts';
 import { FlightRecorder, type Inspectable } from './flight-recorder.ts';
@@ -25,14 +26,10 @@ import { gossipOf } from './gossip.ts';
 import { isLoggedFailure } from './logged-failures.ts';
 import { contextOf } from './records.ts';
 
-interface FeedBroadcasterOptions {
-  readonly supervisor: unknown;
-  readonly served: DeployNode;
-  readonly fingerprint: string;
+export interface BroadcasterParts {
+  readonly node: InspectedNode;
   readonly clock: Clock;
-  readonly rounds: Rounds;
-  /** Called with errors of the feed's own code, which must not reach the inspected actors. */
-  readonly failed: (error: unknown) => void;
+  readonly log: InspectorLog;
 }
 
 /** A page that reads the feed. */
@@ -54,29 +51,34 @@ export class FeedBroadcaster {
   readonly #readers = new Set<() => void>();
   /** By actor, oldest first. An actor that has ended is no longer among its parent's children. */
   readonly #finalContexts = new Map<string, ActorContext>();
-  readonly #options: FeedBroadcasterOptions;
-  readonly root: InspectedActor;
+  readonly #node: InspectedNode;
+  readonly clock: Clock;
+  readonly root: Inspectable;
+  /** Called with errors of the feed's own code, which must not reach the inspected actors. */
+  readonly #failed: (error: unknown) => void;
   #timer: unknown = null;
   #frame: { readonly from: number; readonly to: number; readonly text: Buffer } | null = null;
   #reading = 0;
   readonly #began: { readonly at: number; readonly afterEvent: string };
   #failuresBefore: readonly EventRecord[] | null = null;
 
-  constructor(options: FeedBroadcasterOptions) {
-    this.#options = options;
-    this.rounds = options.rounds;
-    this.#began = { at: this.now(), afterEvent: options.served.system.events.newest };
-    this.root = options.supervisor as InspectedActor;
-    this.convergence = new Convergence(options.fingerprint, () => this.now());
-    const status = options.served.status();
-    this.convergence.begin(status.is_member ? status.current_seq : 0);
-    this.convergence.onMark = (mark) => {
+  /** The broadcaster inspects the node's actors until it is closed. `role` is that of its own rounds. */
+  constructor({ node, clock, log }: BroadcasterParts, role: OperatorRole) {
+    this.#node = node;
+    this.clock = clock;
+    this.root = node.supervisor as Inspectable;
+    this.#failed = (error) => log.error({ err: error }, 'the feed of the inspector');
+    this.rounds = this.createRounds(role);
+    this.#began = { at: this.now(), afterEvent: node.served.system.events.newest };
+    const status = node.served.status();
+    const ownSeq = status.is_member ? status.current_seq : 0;
+    this.convergence = new Convergence(node.fingerprint, ownSeq, clock, (mark) => {
       for (const page of this.#pages) page.mark(mark);
       this.schedule();
-    };
+    });
     this.recorder = new FlightRecorder(
-      options.supervisor as Inspectable,
-      options.clock,
+      this.root,
+      clock,
       (actor, event) => {
         this.convergence.witness(actor, event);
         if (event.type !== '@xstate.snapshot') return;
@@ -86,8 +88,16 @@ export class FeedBroadcaster {
       () => {
         if (this.#reading > 0) this.schedule();
       },
-      options.failed,
+      this.#failed,
     );
+  }
+
+  /** Rounds whose answers are those that a key with this role gets. */
+  createRounds(role: OperatorRole): Rounds {
+    const { served, methods } = this.#node;
+    const answer: InspectedNode['answer'] = (bytes, actor) => this.#node.answer(bytes, actor, role);
+    const node = { served, methods, answer };
+    return new Rounds({ node, clock: this.clock, processorMs, failed: this.#failed });
   }
 
   /** A mistake in what is shown ends what shows it, and is logged; the node goes on. False when there was one. */
@@ -96,18 +106,18 @@ export class FeedBroadcaster {
       show();
       return true;
     } catch (error) {
-      this.#options.failed(error);
+      this.#failed(error);
       return false;
     }
   }
 
   /** Subscribes to XState's inspection events. */
   inspect(observer: (event: InspectionEvent) => void): { unsubscribe(): void } {
-    return (this.#options.supervisor as Inspectable).system.inspect((event) => observer(withSender(event)));
+    return this.root.system.inspect((event) => observer(withSender(event)));
   }
 
   now(): number {
-    return this.#options.clock.now();
+    return this.clock.now();
   }
 
   get pages(): number {
@@ -146,11 +156,11 @@ export class FeedBroadcaster {
   /** A batch is due: at most one timer, and none while nobody waits. */
   schedule(): void {
     if (this.#pages.size + this.#readers.size === 0) return;
-    this.#timer ??= this.#options.clock.setTimeout(() => this.#flush(), batchMs);
+    this.#timer ??= this.clock.setTimeout(() => this.#flush(), batchMs);
   }
 
   subscribeEvents(since: string | null, deliver: (delivery: EventDelivery) => boolean) {
-    return this.#options.served.system.events.subscribe(since, deliver);
+    return this.#node.served.system.events.subscribe(since, deliver);
   }
 
   past(): Past {
@@ -202,7 +212,7 @@ export class FeedBroadcaster {
   }
 
   close(): void {
-    this.#options.clock.clearTimeout(this.#timer);
+    this.clock.clearTimeout(this.#timer);
     this.recorder.close();
     for (const page of [...this.#pages]) this.remove(page);
   }
@@ -220,6 +230,11 @@ export class FeedBroadcaster {
     // A page that has not read its data yet is served again later.
     if (behind) this.schedule();
   }
+}
+
+function processorMs(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
 }
 
 /** The first digits of an event's id are its milliseconds, in base 36. */

@@ -112,7 +112,7 @@ function judgeUpgrade(
   if (path !== '/api/feed') return { status: 404 };
   const isOver = () => access.isOver(session);
   if (broadcaster !== null)
-    return { session, kind: 'page', attach: (socket) => attachPage(socket, broadcaster, clock, isOver) };
+    return { session, kind: 'page', attach: (socket) => attachPage(socket, broadcaster, isOver) };
   if (remote === undefined) return { status: 404 };
   return { session, kind: 'page', attach: (socket) => relayFeed(socket, remote, clock, isOver) };
 }
@@ -121,15 +121,10 @@ function refuseUpgrade(socket: Duplex, status: number): void {
   socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
 }
 
-function attachPage(
-  socket: WebSocket,
-  broadcaster: FeedBroadcaster,
-  clock: Clock,
-  isOver: () => boolean,
-): () => void {
+function attachPage(socket: WebSocket, broadcaster: FeedBroadcaster, isOver: () => boolean): () => void {
   const page = new FeedPage(socket, broadcaster, isOver);
   broadcaster.add(page);
-  const read = readRequests(socket, clock, (request) => page.handle(request));
+  const read = readRequests(socket, broadcaster.clock, (request) => page.handle(request));
   socket.on('message', (data, isBinary) => {
     if (!broadcaster.guarded(() => read(isBinary ? null : (data as Buffer)))) page.fail();
   });
