@@ -5,7 +5,7 @@ import { hasIpv6 } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
 import { parseAddress } from '../protocol/index.ts';
 import { type Certificate, type CertificateFiles, expiredAt, readCertificate } from './certificate.ts';
-import type { Answering } from './http-server.ts';
+import type { Answering, AnswerParts } from './http-server.ts';
 import type { InspectorLog } from './inspected-node.ts';
 import { InspectorError } from './inspector-error.ts';
 import { connectionsMax } from './limits.ts';
@@ -30,15 +30,17 @@ export interface Door {
 
 /** Accepts connections and makes the HTTP server with the first one. Throws `InspectorError`. */
 export async function openDoor(
-  options: DoorOptions,
-  load: (certificate: Certificate | null) => Promise<Answering>,
+  options: DoorOptions & Omit<AnswerParts, 'certificate'>,
   naming: Naming = { name: 'the inspector', flag: '--inspect ADDR:PORT' },
 ): Promise<Door> {
   const certificate = await checkDoor(options);
   const expired = certificate === null ? null : expiredAt(certificate, options.clock.now());
   if (expired !== null)
     options.log.warn({ expired }, 'the certificate of the page has expired: browsers warn of it');
-  return accept(options, naming, () => load(certificate));
+  return accept(options, naming, async () => {
+    const { answer } = await import('./http-server.ts');
+    return answer({ ...options, certificate });
+  });
 }
 
 /** As `openDoor`, for `--metrics`: plain HTTP at any address, because no token travels and nothing can be changed. */

@@ -19,7 +19,7 @@ export interface Answering {
   close(): void;
 }
 
-interface AnswerParts {
+export interface AnswerParts {
   readonly subject: Subject;
   readonly token: string;
   /** Names the cookies of this server: the node's fingerprint, or a digest where no node runs. */

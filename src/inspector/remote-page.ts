@@ -50,14 +50,8 @@ export async function serveRemotePage({ node, port, clock, log }: RemotePageOpti
     remote: { describe: () => describe(node), openFeed: () => node.openFeed() },
   };
   const door = { address: `127.0.0.1:${port}`, hosts: [], tls: null, clock, log };
-  const { url, close } = await openDoor(
-    door,
-    async (certificate) => {
-      const { answer } = await import('./http-server.ts');
-      return answer({ ...door, subject, token, cookieOwner, certificate, readOnly: false });
-    },
-    { name: 'the page', flag: '--port PORT' },
-  );
+  const naming = { name: 'the page', flag: '--port PORT' };
+  const { url, close } = await openDoor({ ...door, subject, token, cookieOwner, readOnly: false }, naming);
   return { signInUrl: `${url}?token=${token}`, close };
 }
 

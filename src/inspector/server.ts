@@ -15,7 +15,6 @@ import type { InspectedNode, InspectorLog } from './inspected-node.ts';
 import { createMetrics } from './metrics.ts';
 import type { PublishTimes } from './publish-times.ts';
 import type { MetricsParts } from './registry.ts';
-import type { Subject } from './subject.ts';
 import { loadToken } from './token.ts';
 
 export interface InspectorOptions extends DoorOptions {
@@ -43,23 +42,17 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   const { fingerprint, version } = node;
   await loadMonitoring();
   const token = loadToken(dataDirectory);
+  using starting = new DisposableStack();
   const broadcaster = new FeedBroadcaster(options, options.readOnly ? 'read' : 'admin');
+  starting.defer(() => broadcaster.close());
   const metrics = createMetrics({ node, clock, feeds: broadcaster, publishTimes: options.publishTimes });
-  const stopWatching = (): void => {
-    metrics.close();
-    broadcaster.close();
-  };
+  starting.defer(() => metrics.close());
   const identity = { mode: 'node' as const, version, hostname: node.hostname, fingerprint };
   const answer: InspectedNode['answer'] = (bytes, actor, role) => node.answer(bytes, actor, role);
   const bundle = () => collectBundle(node, clock);
-  let door: Door;
-  try {
-    const subject = { identity, answer, methods: node.methods, bundle, broadcaster, metrics };
-    door = await serve(options, token, subject);
-  } catch (error) {
-    stopWatching();
-    throw error;
-  }
+  const subject = { identity, answer, methods: node.methods, bundle, broadcaster, metrics };
+  const door = await openDoor({ ...options, subject, token, cookieOwner: fingerprint });
+  const watching = starting.move();
   const signInUrl = `${door.url}?token=${token}`;
   const urlFile = join(dataDirectory, inspectorUrlFileName);
   writeUrlFile(urlFile, `${signInUrl}\n`, options.log);
@@ -68,7 +61,7 @@ export async function serveInspector(options: InspectorOptions): Promise<Inspect
   async function close(): Promise<void> {
     rmSync(urlFile, { force: true });
     await door.close();
-    stopWatching();
+    watching.dispose();
   }
   return {
     url: door.url,
@@ -116,23 +109,11 @@ export async function serveTrace(
   const version = packageVersion();
   const token = randomBytes(32).toString('base64url');
   const identity = { mode: 'trace' as const, version, hostname: ownHostname(), fingerprint: '' };
-
-  const { url, close } = await serve({ ...options, readOnly: true }, token, { identity, traceFile });
-  return { signInUrl: `${url}?token=${token}`, close };
-}
-
-function serve(
-  options: DoorOptions & { readonly clock: Clock; readonly readOnly: boolean },
-  token: string,
-  subject: Subject,
-): Promise<Door> {
-  const { fingerprint } = subject.identity;
+  const subject = { identity, traceFile };
   // Where no node runs, the token stands for one, so that the cookie is nobody else's either.
-  const cookieOwner = fingerprint === '' ? hashOf(token) : fingerprint;
-  return openDoor(options, async (certificate) => {
-    const { answer } = await import('./http-server.ts');
-    return answer({ ...options, subject, token, cookieOwner, certificate });
-  });
+  const cookieOwner = hashOf(token);
+  const { url, close } = await openDoor({ ...options, subject, token, cookieOwner, readOnly: true });
+  return { signInUrl: `${url}?token=${token}`, close };
 }
 
 function writeUrlFile(path: string, text: string, log: InspectorLog): void {

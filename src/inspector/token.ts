@@ -15,37 +15,28 @@ const tokenFileBytesMax = 4_096;
 export function loadToken(dataDirectory: string): string {
   const path = join(dataDirectory, tokenFileName);
   try {
+    return ensureToken(path);
+  } catch (cause) {
+    if (cause instanceof InspectorError) throw cause;
+    throw new InspectorError(`${path} cannot be used: ${(cause as Error).message}`, { cause });
+  }
+}
+
+function ensureToken(path: string): string {
+  try {
     writeFileSync(path, `${randomBytes(32).toString('base64url')}\n`, { mode: 0o600, flag: 'wx' });
   } catch (cause) {
-    if (!isCode(cause, 'EEXIST')) throw unusable(path, cause);
+    if (!isCode(cause, 'EEXIST')) throw cause;
   }
-  const token = readToken(path);
-  if (token !== null) return token;
+  const { mode } = statSync(path);
+  if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
+    throw new InspectorError(`${path} is open to other users: delete it, and start the node again`);
+  }
+  const decoded = decodeText(readBytesUpTo(path, tokenFileBytesMax));
+  const token = decoded.ok ? decoded.text.trim() : '';
+  if (tokenPattern.test(token)) return token;
+  // A damaged file is made anew.
   // g[impl healing.made-again]
-  try {
-    rmSync(path);
-  } catch (cause) {
-    throw unusable(path, cause);
-  }
-  return loadToken(dataDirectory);
-}
-
-/** Null for a damaged file. */
-function readToken(path: string): string | null {
-  let text: string;
-  try {
-    const { mode } = statSync(path);
-    if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
-      throw new InspectorError(`${path} is open to other users: delete it, and start the node again`);
-    }
-    const decoded = decodeText(readBytesUpTo(path, tokenFileBytesMax));
-    text = decoded.ok ? decoded.text.trim() : '';
-  } catch (cause) {
-    throw cause instanceof InspectorError ? cause : unusable(path, cause);
-  }
-  return tokenPattern.test(text) ? text : null;
-}
-
-function unusable(path: string, cause: unknown): InspectorError {
-  return new InspectorError(`${path} cannot be used: ${(cause as Error).message}`, { cause });
+  rmSync(path);
+  return ensureToken(path);
 }
