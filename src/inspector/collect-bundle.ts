@@ -26,22 +26,19 @@ export async function collectBundle(node: InspectedNode, clock: Clock): Promise<
     params: await ask('/grove/params'),
     history: await ask('/grove/history'),
     clock: { round_trip_ms: tookMs },
-    events: await recentEvents(node),
+    events: recentEvents(node),
   });
   return bytes;
 }
 
-function recentEvents({ served }: InspectedNode): Promise<readonly Json[]> {
-  return new Promise((resolve) => {
-    const events: Json[] = [];
-    const subscription = served.system.events.subscribe('', (delivery) => {
-      if (delivery.kind === 'event') events.push(delivery.event as unknown as Json);
-      if (events.length > bundleEventsMax) events.shift();
-      if (delivery.kind !== 'caught-up') return true;
-      // The subscription may end only after `subscribe` has returned it.
-      queueMicrotask(() => subscription.close());
-      resolve(events);
-      return false;
-    });
+/** The log delivers its stored events before `subscribe` returns. */
+function recentEvents({ served }: InspectedNode): readonly Json[] {
+  const events: Json[] = [];
+  const subscription = served.system.events.subscribe('', (delivery) => {
+    if (delivery.kind === 'event') events.push(delivery.event as unknown as Json);
+    if (events.length > bundleEventsMax) events.shift();
+    return true;
   });
+  subscription.close();
+  return events;
 }

@@ -58,32 +58,17 @@ export function attachTool(socket: WebSocket, broadcaster: FeedBroadcaster): () 
 /** Null for what the format has no message for. */
 function messageOf(inspected: InspectionEvent): object | null {
   const actor = inspected.actorRef as unknown as InspectedActor;
-  const sessionId = actor.sessionId;
-  switch (inspected.type) {
-    case '@xstate.event': {
-      const source = inspected.sourceRef as unknown as InspectedActor | undefined;
-      const { event } = inspected;
-      // The sender of an actor's first event is its parent.
-      if (event.type === 'xstate.init') return actorMessage({ actor, parent: source ?? null });
-      return {
-        type: inspected.type,
-        sessionId,
-        sourceId: source?.sessionId,
-        event: showEvent(event.type, event),
-      };
-    }
-    case '@xstate.snapshot': {
-      const { event, snapshot } = inspected;
-      return {
-        type: inspected.type,
-        sessionId,
-        event: showEvent(event.type, event),
-        snapshot: shownSnapshot(actor, snapshot as ShownSnapshot),
-      };
-    }
-    default:
-      return null;
+  if (inspected.type !== '@xstate.event' && inspected.type !== '@xstate.snapshot') return null;
+  const { type, event } = inspected;
+  const { sessionId } = actor;
+  if (inspected.type === '@xstate.snapshot') {
+    const snapshot = shownSnapshot(actor, inspected.snapshot as ShownSnapshot);
+    return { type, sessionId, event: showEvent(event.type, event), snapshot };
   }
+  const source = inspected.sourceRef as unknown as InspectedActor | undefined;
+  // The sender of an actor's first event is its parent.
+  if (event.type === 'xstate.init') return actorMessage({ actor, parent: source ?? null });
+  return { type, sessionId, sourceId: source?.sessionId, event: showEvent(event.type, event) };
 }
 
 function actorMessage({ actor, parent }: PlacedActor): object {
