@@ -55,6 +55,8 @@ export function membersPageQuery(wanted: MembersWanted): Query<MembersPage> {
 /** Null until they are loaded. */
 export const server = computed(() => serverQuery.value.value);
 export const status = computed(() => server.value?.grove ?? null);
+/** The status of a node that is in a grove; null on any other. */
+export const membership = computed(() => (status.value?.is_member === true ? status.value : null));
 export const standing = computed(() => standingQuery.value.value);
 export const succession = computed(() => successionQuery.value.value);
 
@@ -141,6 +143,5 @@ export function isStandby(fingerprint: string): boolean {
 
 /** This node has handed the grove over, and the other member does not lead yet. */
 export function isHandedOver(): boolean {
-  const known = status.value;
-  return known?.is_member === true && known.advice?.some(({ code }) => code === 'handed-over') === true;
+  return membership.value?.advice?.some(({ code }) => code === 'handed-over') === true;
 }

@@ -13,7 +13,7 @@ import {
 } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import type { DialogOf } from '../grove/dialog-state.ts';
-import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
+import { leads } from '../grove/leader-only.tsx';
 import { momentText } from '../parts/time.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
@@ -71,12 +71,11 @@ export function AppsTable({ label, names, children }: AppsTableProps) {
 interface AppLineProps {
   readonly app: MemberApp;
   readonly member: MemberName;
-  readonly status: StatusInGrove;
   /** Names the member in a list of one app, and the app in a list of one member. */
   readonly children: ComponentChildren;
 }
 
-export function AppLine({ app: shown, member, status, children }: AppLineProps) {
+export function AppLine({ app: shown, member, children }: AppLineProps) {
   const { app, state, since, runs, values, reason, cause_seq, output, needs_tell_leader, repaired } = shown;
   const { definition, running_definition: running = definition } = shown;
   const isExplained = (reason ?? cause_seq ?? output ?? needs_tell_leader ?? repaired) !== undefined;
@@ -93,11 +92,9 @@ export function AppLine({ app: shown, member, status, children }: AppLineProps) 
         <td>{running && <ReleaseTitle release={running} />}</td>
         <td>{(!running || values.length > 0) && <bdi class="mono">{runsWords(runs)}</bdi>}</td>
         <td class="app-buttons">
-          {isRetriable(state) && <AppButton kind="retry" status={status} app={app} member={member} />}
-          {!notRestarted.includes(state) && (
-            <AppButton kind="restart" status={status} app={app} member={member} />
-          )}
-          <AppButton kind="diagnose" status={status} app={app} member={member} />
+          {isRetriable(state) && <AppButton kind="retry" app={app} member={member} />}
+          {!notRestarted.includes(state) && <AppButton kind="restart" app={app} member={member} />}
+          <AppButton kind="diagnose" app={app} member={member} />
         </td>
       </tr>
       {isExplained && (
@@ -127,11 +124,9 @@ export function AppLine({ app: shown, member, status, children }: AppLineProps) 
   );
 }
 
-type AppButtonProps = DialogOf<'retry' | 'restart' | 'diagnose'> & { readonly status: StatusInGrove };
-
-export function AppButton({ status, ...dialog }: AppButtonProps) {
+export function AppButton(dialog: DialogOf<'retry' | 'restart' | 'diagnose'>) {
   const { kind, app, member } = dialog;
-  if (!leads(status, `/grove/${kind}`)) return null;
+  if (!leads(`/grove/${kind}`)) return null;
   const verb = capitalised(kind);
   return (
     <Opens aria-label={`${verb} ${app ?? 'all apps'} on ${member?.label ?? 'all members'}`} dialog={dialog}>

@@ -7,7 +7,7 @@ import type { ResultOf } from '../../contract.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { nameOf } from '../data/node.ts';
 import { query } from '../data/query.ts';
-import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
+import { leads } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded, useLast } from '../parts/loaded.tsx';
 import { MemberLink } from '../parts/member-link.tsx';
@@ -29,7 +29,7 @@ export function AppsView() {
     <InGrove title="Apps">
       {(status) =>
         status.role === 'leader' ? (
-          <Apps status={status} />
+          <Apps />
         ) : (
           <View title="Apps">
             <p class="empty">
@@ -43,14 +43,14 @@ export function AppsView() {
   );
 }
 
-function Apps({ status }: { readonly status: StatusInGrove }) {
+function Apps() {
   const [offset, turnTo] = useState(0);
   const reading = useLast(query('/grove/apps', { offset, limit: rowsPerPage, members_limit: troubledMax }));
   return (
     <View
       title="Apps"
       count={reading.value?.apps_count}
-      actions={reading.value?.apps.some(hasRetriable) === true && <AppButton kind="retry" status={status} />}
+      actions={reading.value?.apps.some(hasRetriable) === true && <AppButton kind="retry" />}
     >
       <Loaded of={reading} what="the apps">
         {({ apps, apps_count, gaps }) => (
@@ -61,7 +61,7 @@ function Apps({ status }: { readonly status: StatusInGrove }) {
               ) : (
                 <AppsTable label="Apps, worst first" names="App or member">
                   {apps.map((app) => (
-                    <AppRow key={app.app} app={app} status={status} />
+                    <AppRow key={app.app} app={app} />
                   ))}
                 </AppsTable>
               )}
@@ -79,7 +79,7 @@ function hasRetriable({ states }: FleetApp): boolean {
   return Object.keys(states).some(isRetriable);
 }
 
-function AppRow({ app, status }: { readonly app: FleetApp; readonly status: StatusInGrove }) {
+function AppRow({ app }: { readonly app: FleetApp }) {
   const { app: name, members_count, states } = app;
   const isOpen = route.value.options.open === name;
   // Without values, the node counts members by the grove's version, which says less than the releases.
@@ -125,8 +125,8 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Stat
             )}
           </td>
           <td class="app-buttons">
-            {hasRetriable(app) && <AppButton kind="retry" status={status} app={name} />}
-            {canRollBack && leads(status, '/grove/rollback') && (
+            {hasRetriable(app) && <AppButton kind="retry" app={name} />}
+            {canRollBack && leads('/grove/rollback') && (
               <Opens aria-label={`Roll back ${name}`} dialog={{ kind: 'rollback', app: name }}>
                 Roll back…
               </Opens>
@@ -135,20 +135,20 @@ function AppRow({ app, status }: { readonly app: FleetApp; readonly status: Stat
         </tr>
       </tbody>
       {isOpen ? (
-        <AllMembers app={name} status={status} />
+        <AllMembers app={name} />
       ) : (
-        <Members members={app.members.filter(({ reason }) => reason !== null)} status={status} />
+        <Members members={app.members.filter(({ reason }) => reason !== null)} />
       )}
     </>
   );
 }
 
-function AllMembers({ app, status }: { readonly app: string; readonly status: StatusInGrove }) {
+function AllMembers({ app }: { readonly app: string }) {
   const [offset, turnTo] = useState(0);
   const reading = useLast(query('/grove/apps', { app, members_offset: offset, members_limit: rowsPerPage }));
   return (
     <>
-      <Members members={reading.value?.apps[0]?.members ?? []} status={status} />
+      <Members members={reading.value?.apps[0]?.members ?? []} />
       <tbody>
         <tr>
           <td colSpan={5} class="fleet-more">
@@ -167,15 +167,9 @@ function AllMembers({ app, status }: { readonly app: string; readonly status: St
   );
 }
 
-function Members({
-  members,
-  status,
-}: {
-  readonly members: FleetApp['members'];
-  readonly status: StatusInGrove;
-}) {
+function Members({ members }: Pick<FleetApp, 'members'>) {
   return members.map((member) => (
-    <AppLine key={member.fingerprint} app={member} member={member} status={status}>
+    <AppLine key={member.fingerprint} app={member} member={member}>
       <MemberLink member={member} />
     </AppLine>
   ));

@@ -4,20 +4,13 @@ import { roomText } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { query } from '../data/query.ts';
-import type { StatusInGrove } from '../grove/leader-only.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { opened, WithCommands } from '../parts/sentence.tsx';
 import { momentText } from '../parts/time.tsx';
 import { AppLine, AppsTable } from './app-line.tsx';
 
-export function MemberApps({
-  member,
-  status,
-}: {
-  readonly member: MemberName;
-  readonly status: StatusInGrove;
-}) {
+export function MemberApps({ member }: { readonly member: MemberName }) {
   const reading = query('/grove/members/show', { member: member.fingerprint }).value;
   const shown = reading.value;
   return (
@@ -29,7 +22,7 @@ export function MemberApps({
               {apps.length > 0 && (
                 <AppsTable label={`Apps of ${member.label}`} names="App">
                   {apps.map((app) => (
-                    <AppLine key={app.app} app={app} member={member} status={status}>
+                    <AppLine key={app.app} app={app} member={member}>
                       <a href={addressOf('apps', { options: { open: app.app } })}>{app.app}</a>
                     </AppLine>
                   ))}

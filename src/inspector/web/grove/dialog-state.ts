@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Json, MethodName } from '../../contract.ts';
-import { type Member, status } from '../data/node.ts';
+import { type Member, membership } from '../data/node.ts';
 
 /** The version that is taken back. */
 export type UndoTarget = { readonly seq: number };
@@ -52,8 +52,7 @@ openDialog.subscribe((open) => {
 });
 
 export function shownVersion(): number {
-  const shown = status.peek();
-  return shown?.is_member === true ? shown.current_seq : 0;
+  return membership.peek()?.current_seq ?? 0;
 }
 
 // A link in a dialog leads to a view, which the dialog would cover.

@@ -1,5 +1,3 @@
-/** The controls of the sequence: pause, scrub, filter, export, and the legend that folds subjects away. */
-import type { Signal } from '@preact/signals';
 import { nameOf } from '../data/node.ts';
 import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
@@ -7,7 +5,7 @@ import { clockText } from '../parts/time.tsx';
 import type { Lifeline } from './actor-names.ts';
 import { type Subject, subjects } from './event-subjects.ts';
 import { toJsonLines, toMermaid } from './export.ts';
-import { cursor, follow, timeline } from './selection.ts';
+import { cursor, filter, follow, timeline } from './selection.ts';
 import type { SequenceFilter, SequenceRows } from './sequence-model.ts';
 
 interface SequenceToolsProps {
@@ -16,12 +14,11 @@ interface SequenceToolsProps {
   readonly count: number;
   /** Index of the row looked at. */
   readonly at: number;
-  readonly filter: Signal<SequenceFilter>;
   readonly moveTo: (index: number) => void;
   readonly showNewestVersion: () => void;
 }
 
-export function SequenceTools({ model, count, at, filter, moveTo, showNewestVersion }: SequenceToolsProps) {
+export function SequenceTools({ model, count, at, moveTo, showNewestVersion }: SequenceToolsProps) {
   const isPaused = cursor.value !== null;
   const shownAt = model.rows[at]?.at;
   const saver = (title: string, write: typeof toMermaid, file: string, type: string) => (
@@ -58,26 +55,22 @@ export function SequenceTools({ model, count, at, filter, moveTo, showNewestVers
         onInput={(event) => moveTo(Number(event.currentTarget.value))}
       />
       <output class="tabular moment">{shownAt === undefined ? '' : clockText(shownAt)}</output>
-      <Filters lines={[...model.allLines.values()].slice(0, choicesMax)} filter={filter} />
+      <Filters lines={[...model.allLines.values()].slice(0, choicesMax)} />
       {saver('Mermaid', toMermaid, 'grove-sequence.mmd', 'text/plain')}
       {saver('JSON', toJsonLines, 'grove-sequence.jsonl', 'application/x-ndjson')}
     </div>
   );
 }
 
+function change(changed: Partial<SequenceFilter>): void {
+  filter.value = { ...filter.value, ...changed };
+}
+
 /** Largest number of choices in the filter. */
 const choicesMax = 300;
 
-interface FiltersProps {
-  readonly lines: readonly Lifeline[];
-  readonly filter: Signal<SequenceFilter>;
-}
-
-function Filters({ lines, filter }: FiltersProps) {
+function Filters({ lines }: { readonly lines: readonly Lifeline[] }) {
   const { text, line, peer } = filter.value;
-  const change = (changed: Partial<SequenceFilter>): void => {
-    filter.value = { ...filter.value, ...changed };
-  };
   const peers = [...new Set(lines.flatMap((one) => (one.peer === null ? [] : [one.peer])))];
   return (
     <>
@@ -117,12 +110,7 @@ function Filters({ lines, filter }: FiltersProps) {
   );
 }
 
-interface SubjectsProps {
-  readonly counts: ReadonlyMap<Subject, number>;
-  readonly filter: Signal<SequenceFilter>;
-}
-
-export function Subjects({ counts, filter }: SubjectsProps) {
+export function Subjects({ counts }: { readonly counts: ReadonlyMap<Subject, number> }) {
   const { folded } = filter.value;
   return (
     <fieldset class="subjects" aria-label="Colours, and the events that are shown">
@@ -131,12 +119,9 @@ export function Subjects({ counts, filter }: SubjectsProps) {
           <input
             type="checkbox"
             checked={!folded.includes(name)}
-            onChange={({ currentTarget: { checked } }) => {
-              filter.value = {
-                ...filter.value,
-                folded: checked ? folded.filter((one) => one !== name) : [...folded, name],
-              };
-            }}
+            onChange={({ currentTarget: { checked } }) =>
+              change({ folded: checked ? folded.filter((one) => one !== name) : [...folded, name] })
+            }
           />
           {title} <span class="tabular faint">{counts.get(name) ?? 0}</span>
         </label>

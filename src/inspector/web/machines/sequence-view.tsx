@@ -74,7 +74,6 @@ export function SequenceView() {
         model={model}
         count={count}
         at={at}
-        filter={filter}
         moveTo={moveTo}
         showNewestVersion={showNewestVersion}
       />
@@ -108,7 +107,7 @@ export function SequenceView() {
           <p class="empty">{wanted === openFilter ? nothingYet : 'No event matches the filter.'}</p>
         )}
       </div>
-      <Subjects counts={new Map(model.counts)} filter={filter} />
+      <Subjects counts={new Map(model.counts)} />
       <section
         class={`event-detail ${picked === null ? 'none' : ''}`}
         aria-label="The selected event"

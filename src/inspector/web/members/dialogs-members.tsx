@@ -1,6 +1,6 @@
 /** Founding, leaving, renaming, and a member's address. */
 import { useState } from 'preact/hooks';
-import { about, type Member, status } from '../data/node.ts';
+import { about, type Member, membership } from '../data/node.ts';
 import { changeOfMember } from '../grove/basis.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { Field } from '../parts/field.tsx';
@@ -29,9 +29,8 @@ export function InitDialog() {
 
 export function LeaveDialog() {
   const [sure, setSure] = useState(false);
-  const known = status.value;
-  const isLeader = known?.is_member === true && known.role === 'leader';
-  const others = known?.is_member === true ? known.members_count - 1 : 0;
+  const isLeader = membership.value?.role === 'leader';
+  const others = (membership.value?.members_count ?? 1) - 1;
   return (
     <ChangeDialog
       title="Leave the grove"

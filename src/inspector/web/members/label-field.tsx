@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { shortFingerprint } from '../../../protocol/index.ts';
 import { plainFingerprint, plainLabel } from '../../../text/index.ts';
-import { type Member, members, status } from '../data/node.ts';
+import { type Member, members, membership } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
 import { Tick } from '../parts/tick.tsx';
 
@@ -33,8 +33,7 @@ export function useReplacement(fingerprint: string, label: string): Replacement 
 
 /** The leader cannot be replaced, and the node's refusal says so. */
 function holderOf(label: string, fingerprint: string): Member | null {
-  const known = status.value;
-  const leader = known?.is_member === true ? known.leader_fp : null;
+  const leader = membership.value?.leader_fp;
   const wanted = plainLabel(label).toLowerCase();
   const holder = members.value.find(
     (member) => member.fingerprint !== fingerprint && member.label.toLowerCase() === wanted,

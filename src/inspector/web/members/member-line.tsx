@@ -106,7 +106,7 @@ function Details({ member, status }: MemberProps) {
             <Advice text={capitalised(next)} actions={member.actions} member={member} />
           </Fact>
         )}
-        {member.stand !== 'revoked' && <MemberApps member={member} status={status} />}
+        {member.stand !== 'revoked' && <MemberApps member={member} />}
         <Fact name="Has">
           {seq === null ? <span class="faint">no version that this node knows of</span> : `version ${seq}`}
         </Fact>
@@ -159,7 +159,7 @@ function Actions({ member, status }: MemberProps) {
       Add an address…
     </Opens>
   );
-  if (!leads(status, '/grove/revoke')) return <>{address}</>;
+  if (!leads('/grove/revoke')) return <>{address}</>;
   const isNext = isStandby(fingerprint);
   return (
     <>

@@ -43,7 +43,7 @@ function Members({ status }: { readonly status: StatusInGrove }) {
       title="Members"
       count={status.members_count.toLocaleString('en')}
       actions={
-        <LeaderOnly status={status} method="/grove/invite" what="Members are invited and revoked">
+        <LeaderOnly method="/grove/invite" what="Members are invited and revoked">
           <Opens dialog={{ kind: 'invite' }}>Invite…</Opens>
           <Opens class="primary" dialog={{ kind: 'add-machines' }}>
             <Icon name="plus" /> Add machines…
@@ -131,7 +131,7 @@ function List({ page, filter, status }: ListProps) {
   const chosen = new Map(stillMembers([...ticked.values()]).map((member) => [member.fingerprint, member]));
   // A revoked member that is invited again is not ticked.
   if (chosen.size < ticked.size) choose(chosen);
-  const mayChoose = leads(status, '/grove/groups/add');
+  const mayChoose = leads('/grove/groups/add');
   return (
     <div class={`card member-list ${mayChoose ? 'choosing' : ''}`}>
       {mayChoose && <Selection page={page} filter={filter} chosen={chosen} choose={choose} />}

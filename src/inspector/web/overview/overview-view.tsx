@@ -51,7 +51,7 @@ function Overview({ status, standing }: OverviewProps) {
         <Problems
           status={{ ...status, problems: untoldProblems(status.problems, standing.brief?.failures) }}
         />
-        {leads(status, '/grove/apps') && <RunningApps />}
+        {leads('/grove/apps') && <RunningApps />}
         <Advices status={status} />
       </div>
       <div class="overview-side">
@@ -72,12 +72,12 @@ function Facts({ status }: { readonly status: StatusInGrove }) {
           <strong>{status.current_seq}</strong> version
         </a>
       </div>
-      {leads(status, '/grove/params/set') ? (
+      {leads('/grove/params/set') ? (
         <div class="card-actions">
           <a class="button primary" href={addressOf('params')}>
             Change a param
           </a>
-          {leads(status, '/grove/token/create') && (
+          {leads('/grove/token/create') && (
             <Opens dialog={{ kind: 'add-machines' }}>
               <Icon name="plus" /> Add machines…
             </Opens>

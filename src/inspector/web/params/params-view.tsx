@@ -9,7 +9,7 @@ import { addressOf, route, setOptions } from '../app/route.ts';
 import { membersQuery } from '../data/node.ts';
 import { type Query, query } from '../data/query.ts';
 import { Find, findText, foundCount, isFound } from '../grove/find.tsx';
-import { LeaderOnly, leads, type StatusInGrove } from '../grove/leader-only.tsx';
+import { LeaderOnly, leads } from '../grove/leader-only.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
 import { InGrove, View } from '../parts/view.tsx';
@@ -32,10 +32,10 @@ const paramsAtOnce = 100;
 const levelsOffered = 12;
 
 export function ParamsView() {
-  return <InGrove title="Params">{(status) => <Params known={status} />}</InGrove>;
+  return <InGrove title="Params">{() => <Params />}</InGrove>;
 }
 
-function Params({ known }: { readonly known: StatusInGrove }) {
+function Params() {
   const [shownMax, setShownMax] = useState(paramsAtOnce);
   const { on = '' } = route.value.options;
   const levels = on === '' ? [{}] : levelsFound(on);
@@ -62,7 +62,7 @@ function Params({ known }: { readonly known: StatusInGrove }) {
           <button type="button" onClick={() => void exportParams()}>
             <Icon name="save" /> Export
           </button>
-          <LeaderOnly status={known} method="/grove/params/set" what="Params are set">
+          <LeaderOnly method="/grove/params/set" what="Params are set">
             <Opens dialog={<ApplyFileDialog />}>
               <Icon name="open" /> Apply a file…
             </Opens>
@@ -103,7 +103,7 @@ function Params({ known }: { readonly known: StatusInGrove }) {
                   name={name}
                   values={values}
                   holder={level.member}
-                  canChange={leads(known, '/grove/params/set') && isLoaded}
+                  canChange={leads('/grove/params/set') && isLoaded}
                 />
               ))}
             </ul>
