@@ -1,12 +1,9 @@
 /** Local apps: creating, setting a value by hand, removing. */
 
 import { useState } from 'preact/hooks';
-import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { App } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
-import { ActionForm } from '../parts/action-form.tsx';
-import { Dialog } from '../parts/dialog.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
 import { Opens } from '../parts/opens.tsx';
@@ -19,50 +16,47 @@ export function CreateAppDialog() {
   const { app, names, command } = draft.typed;
   const change = (changed: Partial<typeof draft.typed>): void => draft.change({ ...draft.typed, ...changed });
   return (
-    <Dialog title="Create an app">
-      <ActionForm
-        method="/apps/create"
-        params={() => ({
-          app: app.trim(),
-          params: names
-            .split(/[\s,]+/)
-            .filter(Boolean)
-            .map((name) => ({ name, kind: 'text' })),
-          ...(command.trim() === '' ? {} : { on_change: { command: command.split('\n').filter(Boolean) } }),
-        })}
-        submit="Create"
-        cancel={() => draft.close()}
-        done={({ warnings = [] }) => {
-          const notes = warnings.map((text) => ({ text, isWarning: true }));
-          notify(`The app ${app} is created on this node.`, 'done', notes);
-          draft.close();
-        }}
-      >
-        <p>
-          For kinds, defaults, secrets, templates and services{' '}
-          <Opens class="link" dialog={<CreateAppFromDialog />}>
-            describe it in a file
-          </Opens>
-          .
-        </p>
-        <DraftNote draft={draft} />
-        <Field label="Name" value={app} change={(text) => change({ app: text })} required />
-        <Field
-          label="App params"
-          value={names}
-          change={(text) => change({ names: text })}
-          hint="Names, separated by spaces. All of them are plain text."
-        />
-        <Field
-          label="Command to run on a change"
-          kind="lines"
-          value={command}
-          change={(text) => change({ command: text })}
-          hint="One argument a line, the program first. It runs without a shell."
-          monospaced
-        />
-      </ActionForm>
-    </Dialog>
+    <ChangeDialog
+      title="Create an app"
+      method="/apps/create"
+      params={() => ({
+        app: app.trim(),
+        params: names
+          .split(/[\s,]+/)
+          .filter(Boolean)
+          .map((name) => ({ name, kind: 'text' })),
+        ...(command.trim() === '' ? {} : { on_change: { command: command.split('\n').filter(Boolean) } }),
+      })}
+      submit="Create"
+      expects={false}
+      close={() => draft.close()}
+      said={() => `The app ${app} is created on this node.`}
+      warnings={({ warnings }) => warnings}
+    >
+      <p>
+        For kinds, defaults, secrets, templates and services{' '}
+        <Opens class="link" dialog={<CreateAppFromDialog />}>
+          describe it in a file
+        </Opens>
+        .
+      </p>
+      <DraftNote draft={draft} />
+      <Field label="Name" value={app} change={(text) => change({ app: text })} required />
+      <Field
+        label="App params"
+        value={names}
+        change={(text) => change({ names: text })}
+        hint="Names, separated by spaces. All of them are plain text."
+      />
+      <Field
+        label="Command to run on a change"
+        kind="lines"
+        value={command}
+        change={(text) => change({ command: text })}
+        hint="One argument a line, the program first. It runs without a shell."
+        monospaced
+      />
+    </ChangeDialog>
   );
 }
 

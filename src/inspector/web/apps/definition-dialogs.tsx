@@ -6,6 +6,7 @@ import type { Json, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
 import type { ShownApp } from '../data/node.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
 import { ActionForm } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { DifferenceLines } from '../parts/difference.tsx';
@@ -35,26 +36,23 @@ export function CreateAppFromDialog() {
   const draft = useDraft('create app from text', '');
   const { typed: text, change: setText } = draft;
   return (
-    <Dialog title="Create an app from a file">
-      <ActionForm
-        method="/apps/create-from"
-        params={() => ({ text })}
-        submit="Create"
-        cancel={() => draft.close()}
-        done={({ app, warnings = [] }) => {
-          const notes = warnings.map((text) => ({ text, isWarning: true }));
-          notify(`The app ${app} is created on this node.`, 'done', notes);
-          draft.close();
-        }}
-      >
-        <DraftNote draft={draft} />
-        <FileText label="Definition" hint={hint} text={text} change={setText} />
-        <details>
-          <summary>An example</summary>
-          <pre class="output">{example}</pre>
-        </details>
-      </ActionForm>
-    </Dialog>
+    <ChangeDialog
+      title="Create an app from a file"
+      method="/apps/create-from"
+      params={() => ({ text })}
+      submit="Create"
+      expects={false}
+      close={() => draft.close()}
+      said={(_seq, { app }) => `The app ${app} is created on this node.`}
+      warnings={({ warnings }) => warnings}
+    >
+      <DraftNote draft={draft} />
+      <FileText label="Definition" hint={hint} text={text} change={setText} />
+      <details>
+        <summary>An example</summary>
+        <pre class="output">{example}</pre>
+      </details>
+    </ChangeDialog>
   );
 }
 

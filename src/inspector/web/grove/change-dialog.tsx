@@ -21,12 +21,17 @@ export interface ChangeDialogProps<Name extends MethodName>
   readonly changed?: Basis['changed'];
   /** The notice that the page shows after the request succeeded. `seq`: the version that has the change. */
   readonly said: (seq: number, result: ResultOf<Name>) => string;
+  /** Warnings below that notice. */
+  readonly warnings?: (result: ResultOf<Name>) => readonly string[] | undefined;
+  readonly close?: (isWaiting?: boolean) => void;
   readonly done?: (() => void) | undefined;
 }
 
 export function ChangeDialog<Name extends MethodName>({
   title,
   said,
+  warnings,
+  close = closeDialog,
   done,
   children,
   expects = true,
@@ -40,10 +45,11 @@ export function ChangeDialog<Name extends MethodName>({
         {...props}
         {...(expects && { basis: { ...basis, changed: changed ?? basis.changed } })}
         params={props.params ?? (() => ({}) as RequestOf<Name>)}
-        cancel={closeDialog}
+        cancel={close}
         done={(result) => {
-          notify(said((result as Changed).seq, result));
-          closeDialog();
+          const notes = warnings?.(result)?.map((text) => ({ text, isWarning: true }));
+          notify(said((result as Changed).seq, result), 'done', notes);
+          close();
           done?.();
         }}
       >

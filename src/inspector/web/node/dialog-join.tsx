@@ -1,10 +1,8 @@
 /** The dialog for joining a grove, with an invite or with its separate parts. */
 import { useState } from 'preact/hooks';
-import { notify } from '../app/notices.tsx';
 import { useDraft } from '../data/drafts.ts';
+import { ChangeDialog } from '../grove/change-dialog.tsx';
 import type { DialogOf } from '../grove/dialog-state.ts';
-import { ActionForm } from '../parts/action-form.tsx';
-import { Dialog } from '../parts/dialog.tsx';
 import { Field } from '../parts/field.tsx';
 import { Tick } from '../parts/tick.tsx';
 
@@ -25,54 +23,50 @@ export function JoinDialog({ kind }: DialogOf<'join' | 'join-instead'>) {
   // The parts are folded away, so text that was left there must not spoil an invite.
   const hasParts = invite.trim() === '' && Object.values(parts).some((part) => part !== '');
   return (
-    <Dialog title={instead ? 'Join another grove instead' : 'Join with an invite'}>
-      <ActionForm
-        method="/grove/join"
-        params={() => ({
-          ...(hasParts ? paramsOf(parts) : { invite: invite.trim() }),
-          ...(rollback ? { accept_rollback: true } : {}),
-          ...(instead ? { instead } : {}),
-        })}
-        submit={instead ? 'Leave the grove, and join' : 'Join'}
-        dangerous={instead}
-        cancel={draft.close}
-        done={({ seq, members_back: back = [] }) => {
-          const text = `This grove lists members that were revoked in the grove that this node left: ${back.map(({ label }) => label).join(', ')}. Unless that is meant, revoke them on the leader before you set a secret.`;
-          notify(
-            `Joined. This node has version ${seq}.`,
-            'done',
-            back.length > 0 ? [{ text, isWarning: true }] : [],
-          );
-          draft.close();
-        }}
-      >
-        {instead && (
-          <p class="warning">
-            This node leaves its present grove for the other one, and gets that one's params. Apps go on
-            following the params of the same names. If it cannot join, it returns to its grove. To come back
-            later, it needs an invite.
-          </p>
-        )}
-        <Field
-          label="Invite"
-          kind="lines"
-          value={invite}
-          change={(text) => draft.change({ invite: text, parts })}
-          hint="The line with grove1: in it, from the operator of the leader; what was copied around it does no harm. It says where to connect and whom to trust there."
-          required={!hasParts}
-          monospaced
+    <ChangeDialog
+      title={instead ? 'Join another grove instead' : 'Join with an invite'}
+      method="/grove/join"
+      params={() => ({
+        ...(hasParts ? paramsOf(parts) : { invite: invite.trim() }),
+        ...(rollback ? { accept_rollback: true } : {}),
+        ...(instead ? { instead } : {}),
+      })}
+      submit={instead ? 'Leave the grove, and join' : 'Join'}
+      dangerous={instead}
+      expects={false}
+      close={draft.close}
+      said={(seq) => `Joined. This node has version ${seq}.`}
+      warnings={({ members_back: back = [] }) => {
+        const text = `This grove lists members that were revoked in the grove that this node left: ${back.map(({ label }) => label).join(', ')}. Unless that is meant, revoke them on the leader before you set a secret.`;
+        return back.length > 0 ? [text] : [];
+      }}
+    >
+      {instead && (
+        <p class="warning">
+          This node leaves its present grove for the other one, and gets that one's params. Apps go on
+          following the params of the same names. If it cannot join, it returns to its grove. To come back
+          later, it needs an invite.
+        </p>
+      )}
+      <Field
+        label="Invite"
+        kind="lines"
+        value={invite}
+        change={(text) => draft.change({ invite: text, parts })}
+        hint="The line with grove1: in it, from the operator of the leader; what was copied around it does no harm. It says where to connect and whom to trust there."
+        required={!hasParts}
+        monospaced
+      />
+      <WithoutInvite parts={parts} change={(changed) => draft.change({ invite, parts: changed })} />
+      <details>
+        <summary>The leader was restored from a backup</summary>
+        <Tick
+          text="Accept a grove with a lower version than this node has seen before"
+          value={rollback}
+          change={setRollback}
         />
-        <WithoutInvite parts={parts} change={(changed) => draft.change({ invite, parts: changed })} />
-        <details>
-          <summary>The leader was restored from a backup</summary>
-          <Tick
-            text="Accept a grove with a lower version than this node has seen before"
-            value={rollback}
-            change={setRollback}
-          />
-        </details>
-      </ActionForm>
-    </Dialog>
+      </details>
+    </ChangeDialog>
   );
 }
 
