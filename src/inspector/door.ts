@@ -1,5 +1,6 @@
 /** Opens the inspector's socket, checks its address, and passes connections to the HTTP server. */
 
+import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { hasIpv6 } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';
@@ -107,24 +108,20 @@ function checkAddress({ address, tls }: Pick<DoorOptions, 'address' | 'tls'>): v
   );
 }
 
-function listen(server: Server, options: DoorOptions, { name, flag }: Naming): Promise<string> {
+async function listen(server: Server, options: DoorOptions, { name, flag }: Naming): Promise<string> {
   const { address, tls, hosts, log } = options;
-  const { ip, port } = splitAddress(address);
-  return new Promise((resolve, reject) => {
-    server.once('error', (cause: NodeJS.ErrnoException) => {
-      const why =
-        cause.code === 'EADDRINUSE'
-          ? `something else listens there: name another address with ${flag}`
-          : cause.message;
-      reject(new InspectorError(`${name} cannot listen on ${address}: ${why}`, { cause }));
-    });
-    // Workers of a cluster would otherwise share the port, though each has another node and token.
-    server.listen({ host: ip, port, exclusive: true }, () => {
-      server.on('error', (error) => log.error({ err: error }, name));
-      const bound = server.address() as AddressInfo;
-      resolve(`${tls === null ? 'http' : 'https'}://${urlHost(ip, hosts, tls !== null)}:${bound.port}/`);
-    });
+  const at = address.lastIndexOf(':');
+  const ip = address.slice(0, at).replace(/^\[|\]$/g, '');
+  // Workers of a cluster would otherwise share the port, though each has another node and token.
+  server.listen({ host: ip, port: Number(address.slice(at + 1)), exclusive: true });
+  await once(server, 'listening').catch((cause: NodeJS.ErrnoException) => {
+    const taken = `something else listens there: name another address with ${flag}`;
+    const why = cause.code === 'EADDRINUSE' ? taken : cause.message;
+    throw new InspectorError(`${name} cannot listen on ${address}: ${why}`, { cause });
   });
+  server.on('error', (error) => log.error({ err: error }, name));
+  const bound = server.address() as AddressInfo;
+  return `${tls === null ? 'http' : 'https'}://${urlHost(ip, hosts, tls !== null)}:${bound.port}/`;
 }
 
 /** A certificate is for a name, and nobody browses to a wildcard address. */
@@ -134,9 +131,4 @@ function urlHost(ip: string, hosts: readonly string[], tls: boolean): string {
   const host = ip.includes(':') ? `[${ip}]` : ip;
   if (parseAddress(`${host}:1`)?.kind !== 'unspecified') return host;
   return ip.includes(':') && hasIpv6() ? '[::1]' : '127.0.0.1';
-}
-
-function splitAddress(address: string): { readonly ip: string; readonly port: number } {
-  const at = address.lastIndexOf(':');
-  return { ip: address.slice(0, at).replace(/^\[|\]$/g, ''), port: Number(address.slice(at + 1)) };
 }

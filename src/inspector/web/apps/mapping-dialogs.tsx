@@ -44,7 +44,7 @@ export function MapDialog() {
         value={appParam}
         change={setParam}
         required
-        {...(free?.length === 0 ? { hint: `Every app param of ${chosenApp} follows a param already.` } : {})}
+        hint={free?.length === 0 ? `Every app param of ${chosenApp} follows a param already.` : undefined}
       />
       <Field
         label="Param of the grove"

@@ -9,15 +9,12 @@ export const chartsProblem = signal<string | null>(null);
 let loading: Promise<void> | null = null;
 
 export function loadCharts(): Promise<void> {
-  loading ??= load();
+  loading ??= fetchJson<readonly PageChart[]>('/charts.json').then((answer) => {
+    if (answer.ok) charts.value = answer.value;
+    else {
+      chartsProblem.value = answer.refusal.message;
+      loading = null;
+    }
+  });
   return loading;
-}
-
-async function load(): Promise<void> {
-  const answer = await fetchJson<readonly PageChart[]>('/charts.json');
-  if (answer.ok) charts.value = answer.value;
-  else {
-    chartsProblem.value = answer.refusal.message;
-    loading = null;
-  }
 }

@@ -116,9 +116,7 @@ function GroupField({ level, change }: LevelProps) {
         value={level.group ?? ''}
         change={(group) => change({ group })}
         required
-        {...(chosen === undefined
-          ? {}
-          : { hint: `${counted(chosen.members.length, 'member')}. A member's own value comes first.` })}
+        hint={chosen && `${counted(chosen.members.length, 'member')}. A member's own value comes first.`}
       />
       {groups?.length === 0 && (
         <p class="hint">

@@ -5,7 +5,7 @@ export interface FieldProps {
   readonly label: string;
   readonly value: string;
   readonly change: (value: string) => void;
-  readonly hint?: string;
+  readonly hint?: string | undefined;
   readonly kind?: 'line' | 'lines' | 'choice' | 'secret';
   /** Visible height of a `lines` field, in lines. */
   readonly rows?: number;

@@ -44,8 +44,7 @@ export function Loaded<Value>({ of, what, children }: LoadedProps<Value>) {
 }
 
 /** While a query with other params loads, the previous answer stays on the screen. */
-export function useLast<Value>(of: Query<Value> | Reading<Value>): Reading<Value> {
-  const reading = 'staleSince' in of ? of : of.value;
+export function useLast<Value>({ value: reading }: Query<Value>): Reading<Value> {
   const last = useRef(reading);
   if (reading.value !== null || reading.refusal !== null || silentSince.value !== null)
     last.current = reading;
