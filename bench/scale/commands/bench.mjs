@@ -36,7 +36,7 @@ export async function benchCommands({ groves, commands }, log) {
   return {
     tables: [table(['processor time', ...headings], rows)],
     notes: [
-      `Commands: the command and its node together, until the node rests. The groves are those of the daily work, with further params, secrets and versions: ${sizes.join('; ')}. A row with "first", a restore and a change of leader are single samples, and the others the mean of ${commands}.`,
+      `Commands: the command and its node together, until the node rests. The groves are those of the daily work, with further params, secrets and versions: ${sizes.join('; ')}. A row with "first", a restore and a change of leader are single samples. A conflict and the idle rows are the median of ${commands}, and the others the mean.`,
     ],
     data,
   };

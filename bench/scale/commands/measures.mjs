@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { released } from '../../lib/builds.mjs';
 import { figure } from '../../lib/report.mjs';
+import { median } from '../../lib/statistics.mjs';
 import { sleep } from '../../lib/time.mjs';
 import { startLinked } from '../daily/fleet.mjs';
 import { Machine } from '../daily/machine.mjs';
@@ -11,20 +12,39 @@ import { meetConflict, openView, readTimeline, views } from './page.mjs';
 
 const idleMs = 10_000;
 const pollMs = 8_000;
+/** The versions that colleagues publish while a dialog is open. */
+const versionsMissed = 4;
 
 /** Returns the time of each row by its name. */
 export async function measureCommands(fleet, repeats, log) {
   const times = {};
+  const note = (name, ms) => {
+    times[name] = ms;
+    log(`scale: ${name}: ${figure(ms)} ms`);
+  };
   /** `work` may resolve with the result of a command, whose time is added to that of `nodes`. */
   const timed = async (name, work, { nodes = [fleet.leader], rounds = repeats } = {}) => {
     const usedMs = () => nodes.reduce((sum, node) => sum + (node.daemon === null ? 0 : node.usedMs), 0);
     let spentMs = -usedMs();
     for (let round = 0; round < rounds; round += 1) spentMs += (await work(round))?.commandMs ?? 0;
     await Promise.all(nodes.map((node) => node.rest()));
-    times[name] = (spentMs + usedMs()) / rounds;
-    log(`scale: ${name}: ${figure(times[name])} ms`);
+    note(name, (spentMs + usedMs()) / rounds);
   };
-  const run = { ...fleet, timed };
+  /**
+   * The median of the leader's time, for work that costs less than the full garbage collection which follows a start or a burst.
+   * `work` gets the result of `prepare`, which is not timed.
+   */
+  const sampled = async (name, work, prepare) => {
+    const samplesMs = [];
+    for (let round = 0; round < repeats; round += 1) {
+      const prepared = await prepare?.();
+      const beforeMs = fleet.leader.usedMs;
+      await work(prepared);
+      samplesMs.push(fleet.leader.usedMs - beforeMs);
+    }
+    note(name, median(samplesMs));
+  };
+  const run = { ...fleet, timed, sampled };
   for (const measure of [firstLooks, changes, tables, programs, trial, recovery]) await measure(run);
   return times;
 }
@@ -42,7 +62,7 @@ async function firstLooks({ leader, member, timed }) {
   await timed('`members --machines`', () => leader.ctl('members', '--machines'));
 }
 
-async function changes({ leader, member, paramsFile, build, timed }) {
+async function changes({ leader, member, paramsFile, build, timed, sampled }) {
   const before = await seqOf(leader);
   const set = (...words) => leader.ctl('set', ...words);
   await timed('`set`', (round) => set('note', `set ${round}`));
@@ -60,7 +80,7 @@ async function changes({ leader, member, paramsFile, build, timed }) {
   await timed('the first `history PARAM`', () => leader.ctl('history', 'ntp-server'), once);
   await timed('`history PARAM`', () => leader.ctl('history', 'ntp-server'));
   await timed("the page: a param's history", () => readTimeline(leader, 'ntp-server'));
-  await timed('the page: a conflict', () => meetConflict(leader, before));
+  await conflicts({ leader, sampled });
   const last = await seqOf(leader);
   await timed('`undo`', (round) => leader.ctl('undo', `${last + round}`));
   const backAndForth = (round) => `${round % 2 === 0 ? before : last}`;
@@ -79,6 +99,19 @@ async function changes({ leader, member, paramsFile, build, timed }) {
     await member.ctl('apps', 'hold', 'chrony');
     return leader.ctl('apps', 'resume', 'chrony', '--on', 'site-1');
   });
+}
+
+/** The node caches what it has read of a version, so each conflict gets versions that no request has read. */
+function conflicts({ leader, sampled }) {
+  const publishUnseen = async () => {
+    const seen = await seqOf(leader);
+    for (let version = 1; version <= versionsMissed; version += 1)
+      await leader.ask('/grove/params/set', { name: 'note', value: `version ${seen + version}` });
+    await leader.rest();
+    return seen;
+  };
+  const meet = (seen) => meetConflict(leader, seen).then(() => leader.rest());
+  return sampled(`the page: a conflict with ${versionsMissed} new versions`, meet, publishUnseen);
 }
 
 async function tables({ leader, place, timed }) {
@@ -116,12 +149,12 @@ async function programs({ leader, member, timed }) {
   await startLinked({ leader, member });
 }
 
-async function trial({ leader, timed }) {
+async function trial({ leader, timed, sampled }) {
   const idle = () => sleep(idleMs);
-  await timed(`${idleMs / 1_000} s without a trial`, idle, once);
+  await sampled(`${idleMs / 1_000} s without a trial`, idle);
   const words = ['ntp-server', 'tried.example.org', '--try-on', 'site-1', '--bake', '1h'];
   await timed('the first `set --try-on`', () => leader.ctl('set', ...words), once);
-  await timed(`${idleMs / 1_000} s of a running trial`, idle, once);
+  await sampled(`${idleMs / 1_000} s of a running trial`, idle);
   await timed('`trial` while it runs', () => leader.ctl('trial'));
   await timed('`set` beside a trial', (round) => leader.ctl('set', 'note', `beside ${round}`));
   await timed('`trial abort`', () => leader.ctl('trial', 'abort'), once);
