@@ -1,6 +1,6 @@
 /** What large settings cost a member on a slow or metered line. */
 import { expect, it, onTestFinished } from 'vitest';
-import { carryOut } from '../../src/simulation/plan/carry-out.ts';
+import { carryOut } from '../../src/simulation/plan/action.ts';
 import { play } from '../../src/simulation/plan/index.ts';
 import { at, second } from '../../src/simulation/scenarios/steps.ts';
 import { following } from '../../src/simulation/scenarios/trials.ts';
@@ -47,7 +47,7 @@ it('a trial of one short value beside 150 KB of settings costs a site under 5 KB
   world.traffic.reset();
   const set = [{ name: 'greeting', value: 'new' }];
   const trial = { nodes: [canary], bakeSeconds: 7, promotes: true };
-  carryOut(world, { at: 0, do: 'settings', set, try: trial }, { backups: new Map() });
+  carryOut(world, { at: 0, do: 'settings', set, try: trial });
   const greetings = () => sites.map((node) => world.node(node).programs.told.get('web')?.greeting);
   world.run(2 * second);
   expect(greetings()).toEqual(['new', 'old']);

@@ -1,36 +1,25 @@
-/** Actions of a plan with which another machine takes the place of a hub. */
-import * as z from 'zod';
-import { pinOf } from '../world/simulated-node.ts';
+import { pinOf, type SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import type { InstructionOf } from './instruction-of.ts';
+import { node, ofNode } from './step-kind.ts';
 
-type HubInstruction = InstructionOf<(typeof hubSchemas)[number]>;
-
-const at = z.number().min(0);
-const node = z.int().min(0);
-
-export const hubSchemas = [
+export const hubSteps = [
   /** Both processes die, and each machine gets the address of the other. */
-  z.strictObject({ at, do: z.literal('swap-addresses'), node, with: node }),
-  /** The node, which is invited, joins by the leader's dial, as after `grove invite --at`. */
-  z.strictObject({ at, do: z.literal('join-dialled'), node }),
-] as const;
-
-const actor = { kind: 'simulation', id: 'operator', display: 'operator' };
-
-export function carryOutOnHub(world: World, instruction: HubInstruction): void {
-  const { leader, groveId } = world;
-  const node = world.nodes[instruction.node];
-  if (node === undefined) return;
-  if (instruction.do === 'swap-addresses') {
-    const other = world.nodes[instruction.with];
+  ofNode('swap-addresses', { with: node }, (node, fields, world) => {
+    const other = world.nodes[fields.with];
     if (other === undefined) return;
     node.crash();
     other.crash();
     [node.address, other.address] = [other.address, node.address];
-    return;
-  }
-  const requestId = `${node.name}.${instruction.do}.${world.random.uint32()}`;
+  }),
+  /** The node, which is invited, joins by the leader's dial, as after `grove invite --at`. */
+  ofNode('join-dialled', {}, (node, _fields, world) => joinDialled(node, world)),
+];
+
+const actor = { kind: 'simulation', id: 'operator', display: 'operator' };
+
+function joinDialled(node: SimulatedNode, world: World): void {
+  const { leader, groveId } = world;
+  const requestId = `${node.name}.join-dialled.${world.random.uint32()}`;
   const towards = ({ address, fingerprint }: typeof node) => ({
     requestId,
     actor,
@@ -38,10 +27,10 @@ export function carryOutOnHub(world: World, instruction: HubInstruction): void {
   });
   node.process?.system.ask(
     { type: 'join', ...towards(leader), pin: pinOf(leader.signer, groveId), leaderDials: true },
-    node.answered(requestId, instruction.do),
+    node.answered(requestId, 'join-dialled'),
   );
   leader.process?.system.ask(
     { type: 'addresses.learn', ...towards(node) },
-    leader.answered(requestId, instruction.do),
+    leader.answered(requestId, 'join-dialled'),
   );
 }

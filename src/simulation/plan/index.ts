@@ -1,5 +1,6 @@
 /** Plans, and how they are played. */
-export { type Action, type Instruction, type Lie, memberLies, type Plan } from './action.ts';
+export type { Action, Instruction, Plan } from './action.ts';
+export { type Lie, memberLies } from './lies.ts';
 export { parsePlan } from './plan-schema.ts';
 export { type Played, type PlayOptions, play } from './play.ts';
 export { shrink } from './shrink.ts';

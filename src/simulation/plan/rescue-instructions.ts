@@ -1,65 +1,65 @@
 /** Actions of a plan around a lost or stolen leader: a new grove, joining it, and what a thief signs. */
 import * as z from 'zod';
-import { foundingWork, joinInstead } from '../../../actors/index.ts';
+import { foundingWork, type GroveSystem, joinInstead } from '../../../actors/index.ts';
 import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../protocol/index.ts';
 import { pinOf, type SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import type { InstructionOf } from './instruction-of.ts';
-
-type RescueInstruction = InstructionOf<(typeof rescueSchemas)[number]>;
-
-const at = z.number().min(0);
-const node = z.int().min(0);
-
-export const rescueSchemas = [
-  /** The node founds a new grove with the members of its own. The checks follow the new grove from then on. */
-  z.strictObject({ at, do: z.literal('found-again'), node }),
-  /** The node joins the newest grove in place of its own. `fails`: with a wrong leader in the invite. */
-  z.strictObject({ at, do: z.literal('join-instead'), node, fails: z.boolean().optional() }),
-  /** The node, which has a leader's key, invites `accomplice` if need be and names it as a standby. */
-  z.strictObject({ at, do: z.literal('name-accomplice'), node, accomplice: node }),
-  /** The node, which has a leader's key, signs a payload with a field and a kind that no program knows. */
-  z.strictObject({ at, do: z.literal('sign-unknown'), node }),
-] as const;
+import { type Fields, node, ofNode } from './step-kind.ts';
 
 const actor = { kind: 'simulation', id: 'operator', display: 'operator' };
 
-export function carryOutRescue(world: World, instruction: RescueInstruction): void {
-  const node = world.nodes[instruction.node];
-  const system = node?.process?.system;
-  if (node === undefined || system === undefined) return;
-  const requestId = `${node.name}.${instruction.do}.${world.random.uint32()}`;
-  switch (instruction.do) {
-    case 'found-again': {
-      const answer = node.answered(requestId, instruction.do);
-      atOnce(foundingWork(system, node.store, { requestId, actor, keepsLeader: false }, answer));
-      return;
-    }
-    case 'join-instead': {
-      const { leader } = world;
-      if (node === leader && instruction.fails !== true) return;
-      const recoveryKey = leader.context?.membership?.succession?.recoveryKey ?? null;
-      const pin =
-        instruction.fails === true
-          ? pinOf(world.recovery, null)
-          : { ...pinOf(leader.signer, world.groveId), ...(recoveryKey !== null && { recoveryKey }) };
-      const through = node === leader ? world.node((node.number + 1) % world.nodes.length) : leader;
-      const targets = [{ address: through.address, fingerprint: through.fingerprint }];
-      const answer = node.answered(requestId, instruction.do);
-      joinInstead(system, { type: 'join', requestId, actor, targets, pin }, answer);
-      return;
-    }
-    case 'name-accomplice': {
-      const accomplice = world.nodes[instruction.accomplice];
-      if (accomplice === undefined) return;
-      const { fingerprint: fp, name: label } = accomplice;
-      node.change({ kind: 'invite', member: { fp, label } }, () => {}, true);
-      node.change({ kind: 'standby', add: true, fp }, () => {}, true);
-      return;
-    }
-    case 'sign-unknown':
-      signUnknown(world, node);
-  }
+export const rescueSteps = [
+  /** The node founds a new grove with the members of its own. The checks follow the new grove from then on. */
+  ofRunningNode('found-again', {}, ({ node, system, requestId }) => {
+    const answer = node.answered(requestId, 'found-again');
+    atOnce(foundingWork(system, node.store, { requestId, actor, keepsLeader: false }, answer));
+  }),
+  /** The node joins the newest grove in place of its own. `fails`: with a wrong leader in the invite. */
+  ofRunningNode('join-instead', { fails: z.boolean().optional() }, (running, { fails }, world) => {
+    const { node, system, requestId } = running;
+    const { leader } = world;
+    if (node === leader && fails !== true) return;
+    const recoveryKey = leader.context?.membership?.succession?.recoveryKey ?? null;
+    const pin =
+      fails === true
+        ? pinOf(world.recovery, null)
+        : { ...pinOf(leader.signer, world.groveId), ...(recoveryKey !== null && { recoveryKey }) };
+    const through = node === leader ? world.node((node.number + 1) % world.nodes.length) : leader;
+    const targets = [{ address: through.address, fingerprint: through.fingerprint }];
+    const answer = node.answered(requestId, 'join-instead');
+    joinInstead(system, { type: 'join', requestId, actor, targets, pin }, answer);
+  }),
+  /** The node, which has a leader's key, invites `accomplice` if need be and names it as a standby. */
+  ofRunningNode('name-accomplice', { accomplice: node }, ({ node }, fields, world) => {
+    const accomplice = world.nodes[fields.accomplice];
+    if (accomplice === undefined) return;
+    const { fingerprint: fp, name: label } = accomplice;
+    node.change({ kind: 'invite', member: { fp, label } }, () => {}, true);
+    node.change({ kind: 'standby', add: true, fp }, () => {}, true);
+  }),
+  /** The node, which has a leader's key, signs a payload with a field and a kind that no program knows. */
+  ofRunningNode('sign-unknown', {}, ({ node }, _fields, world) => signUnknown(world, node)),
+  /** The node, which was outside, becomes a second one with the key and the disk of another: that one's key was stolen. */
+  ofNode('steal', { from: node }, (node, { from }, world) => node.becomeCopyOf(world.node(from))),
+  /** The node, in whoever's hands it is, removes every other member from the grove. */
+  ofNode('remove-everybody', {}, (node) => {
+    for (const fp of node.context?.membership?.members ?? [])
+      if (fp !== node.fingerprint) node.change({ kind: 'revoke', fp }, () => {}, true);
+  }),
+];
+
+type Running = { readonly node: SimulatedNode; readonly system: GroveSystem; readonly requestId: string };
+
+function ofRunningNode<Name extends string, Shape extends z.ZodRawShape>(
+  instruction: Name,
+  shape: Shape,
+  carryOut: (running: Running, fields: Fields<Shape>, world: World) => void,
+) {
+  return ofNode(instruction, shape, (node, fields, world) => {
+    if (node.process === null) return;
+    const requestId = `${node.name}.${instruction}.${world.random.uint32()}`;
+    carryOut({ node, system: node.process.system, requestId }, fields, world);
+  });
 }
 
 /** No program publishes such a payload, so it is written to the disk of the stopped node. */

@@ -7,37 +7,51 @@ import { type AppDefinition, afterRestore } from '../../deploy/apps/rules/index.
 import type { HookRun } from '../../deploy/ports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
-import type { InstructionOf } from './instruction-of.ts';
+import { type Fields, ofNode, time } from './step-kind.ts';
 
 export const serviceApp = 'service';
 export const serviceFiles = ['/srv/service/one.conf', '/srv/service/two.conf'] as const;
 export const serviceParts = ['prepare', 'check', 'reload', 'health', 'files'] as const;
 
-type ServiceInstruction = InstructionOf<(typeof serviceSchemas)[number]>;
+const serviceFields = { link: z.boolean(), broken: z.boolean().optional(), watched: z.boolean().optional() };
 
-const time = z
-  .number()
-  .min(0)
-  .max(366 * 24 * 3_600_000);
-const ofNode = { at: time, node: z.int().min(0).max(1_000_000) };
-
-export const serviceSchemas = [
+export const serviceSteps = [
   /** Applies the app. `broken`: with a wrong template and a command that always fails. `watched`: with `confirm.every`. */
-  z.strictObject({
-    ...ofNode,
-    do: z.literal('service'),
-    link: z.boolean(),
-    broken: z.boolean().optional(),
-    watched: z.boolean().optional(),
+  ofNode('service', serviceFields, (node, fields, world) => {
+    ensureService(world, node).isWatched = fields.watched === true;
+    node.askApp(serviceApp, { what: 'apply', definition: definitionOf(fields) });
   }),
   /** This command, or every write of the app's files and journal, fails for a while. */
-  z.strictObject({ ...ofNode, do: z.literal('service-fault'), part: z.enum(serviceParts), ms: time }),
-  z.strictObject({ ...ofNode, do: z.literal('service-edit') }),
+  ofNode('service-fault', { part: z.enum(serviceParts), ms: time }, (node, { part, ms }, world) => {
+    const service = ensureService(world, node);
+    const { now } = world.time;
+    service.faults.set(part, now + ms);
+    if (part === 'health' && service.isWatched) service.outage = { fromMs: now, untilMs: now + ms };
+  }),
+  ofNode('service-edit', {}, (node, _fields, world) => {
+    ensureService(world, node);
+    node.files.write(serviceFiles[0], 'edited');
+    node.process?.hooks.wrote(serviceFiles[0]);
+  }),
   /** Somebody mistypes the app's definition file, or corrects it, and the node reads it. */
-  z.strictObject({ ...ofNode, do: z.literal('service-file'), refused: z.boolean() }),
+  ofNode('service-file', { refused: z.boolean() }, (node, { refused }, world) => {
+    ensureService(world, node);
+    node.refusedFiles = refused ? [{ app: serviceApp, words: ['release'], reason: null }] : [];
+    node.process?.deploying?.reportRefusedFiles(node.refusedFiles);
+  }),
   /** Completes a `restore` as `seedling-ctl restore` does. A new machine has the distribution's files and no package. */
-  z.strictObject({ ...ofNode, do: z.literal('service-restored'), newMachine: z.boolean() }),
-] as const;
+  ofNode('service-restored', { newMachine: z.boolean() }, (node, { newMachine }, world) => {
+    const service = ensureService(world, node);
+    const row = node.process === null ? node.store.apps.app(serviceApp) : null;
+    if (row === null) return;
+    node.store.apps.changeSafety(serviceApp, afterRestore(row));
+    node.store.apps.setPendingRun(serviceApp, 'run');
+    if (!newMachine) return;
+    node.files.journal.clear();
+    for (const path of serviceFiles) node.files.write(path, 'factory');
+    Object.assign(service, { runs: null, hasPackage: false });
+  }),
+];
 
 export interface Service {
   /** The text of its files when it was started; null while it is down. */
@@ -58,37 +72,8 @@ export function serviceOf(node: SimulatedNode): Service | undefined {
   return services.get(node);
 }
 
-export function carryOutOnService(world: World, node: SimulatedNode, instruction: ServiceInstruction): void {
-  const service = services.get(node) ?? addService(world, node);
-  switch (instruction.do) {
-    case 'service':
-      service.isWatched = instruction.watched === true;
-      node.askApp(serviceApp, { what: 'apply', definition: definitionOf(instruction) });
-      return;
-    case 'service-fault':
-      service.faults.set(instruction.part, world.time.now + instruction.ms);
-      if (instruction.part === 'health' && service.isWatched)
-        service.outage = { fromMs: world.time.now, untilMs: world.time.now + instruction.ms };
-      return;
-    case 'service-file':
-      node.refusedFiles = instruction.refused ? [{ app: serviceApp, words: ['release'], reason: null }] : [];
-      node.process?.deploying?.reportRefusedFiles(node.refusedFiles);
-      return;
-    case 'service-edit':
-      node.files.write(serviceFiles[0], 'edited');
-      node.process?.hooks.wrote(serviceFiles[0]);
-      return;
-    case 'service-restored': {
-      const row = node.process === null ? node.store.apps.app(serviceApp) : null;
-      if (row === null) return;
-      node.store.apps.changeSafety(serviceApp, afterRestore(row));
-      node.store.apps.setPendingRun(serviceApp, 'run');
-      if (!instruction.newMachine) return;
-      node.files.journal.clear();
-      for (const path of serviceFiles) node.files.write(path, 'factory');
-      Object.assign(service, { runs: null, hasPackage: false });
-    }
-  }
+function ensureService(world: World, node: SimulatedNode): Service {
+  return services.getOrInsertComputed(node, () => addService(world, node));
 }
 
 function addService({ time: clock }: World, node: SimulatedNode): Service {
@@ -108,15 +93,10 @@ function addService({ time: clock }: World, node: SimulatedNode): Service {
   };
   node.judges.set(serviceApp, (run) => ({ exitCode: succeeds(run) ? 0 : 1, ms: 50 }));
   node.files.isFull = () => isFaulty('files');
-  services.set(node, service);
   return service;
 }
 
-function definitionOf({
-  link,
-  broken = false,
-  watched,
-}: Extract<ServiceInstruction, { do: 'service' }>): AppDefinition {
+function definitionOf({ link, broken = false, watched }: Fields<typeof serviceFields>): AppDefinition {
   const command = (program: string) => ({ command: [program], timeout_ms: 5_000, working_directory: null });
   const template = broken ? 'wrong {{release}}' : '{{release}}';
   return {

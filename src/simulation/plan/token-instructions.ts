@@ -1,27 +1,42 @@
 /** Carries out the actions of a plan that concern enrolment tokens. */
+
+import * as z from 'zod';
 import { decodeEnrolmentToken, formatTimestamp, hashOfSecret } from '../../protocol/index.ts';
 import { endOf, noteAdmission, tokensOf } from '../checks/ended-tokens-stay-ended.ts';
 import { worldBeganAt } from '../world/node-clock.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { enrolmentServiceOf } from '../world/simulated-tokens.ts';
 import type { World } from '../world/world.ts';
-import type { TokenInstruction } from './action.ts';
+import { type Fields, name, node, ofWorld } from './step-kind.ts';
 
-export function carryOutOnToken(world: World, instruction: TokenInstruction): void {
-  if (instruction.do === 'token') {
-    create(world, instruction);
-    return;
-  }
-  const token = tokensOf(world).get(instruction.token);
-  const service = token === undefined ? null : enrolmentServiceOf(token.issuer, world.seed);
-  if (token === undefined || service === null) return;
+const tokenFields = {
+  token: name,
+  uses: z.int().min(1).max(2_000).optional(),
+  seconds: z.int().min(1).max(86_400).optional(),
+};
+
+/** What is done with an enrolment token. `token` is its name in the plan. */
+export const tokenSteps = [
+  /** The leader makes a token: by default for one machine and five minutes. */
+  ofWorld('token', tokenFields, create),
+  ofWorld('withdraw-token', { token: name }, (world, { token }) => withdraw(world, token)),
+  /** The node, which is outside, asks the node that made the token, and joins if it is admitted. */
+  ofWorld('enrol', { token: name, node }, (world, { token, node }) => enrol(world, token, world.nodes[node])),
+];
+
+function withdraw(world: World, name: string): void {
+  const token = tokensOf(world).get(name);
+  const service = token && enrolmentServiceOf(token.issuer, world.seed);
+  if (!service) return;
+  service.withdraw(hashOfSecret(token.secret));
+  token.ended ??= { why: 'it was withdrawn', disk: token.issuer.store };
+}
+
+function enrol(world: World, name: string, machine: SimulatedNode | undefined): void {
+  const token = tokensOf(world).get(name);
+  const service = token && enrolmentServiceOf(token.issuer, world.seed);
+  if (!service) return;
   const { issuer, secret } = token;
-  if (instruction.do === 'withdraw-token') {
-    service.withdraw(hashOfSecret(secret));
-    token.ended ??= { why: 'it was withdrawn', disk: issuer.store };
-    return;
-  }
-  const machine = world.nodes[instruction.node];
   // Only a node that is in no grove asks.
   if (machine === undefined || machine.process === null || machine.onDisk !== null) return;
   const { fingerprint, name: host } = machine;
@@ -35,10 +50,7 @@ export function carryOutOnToken(world: World, instruction: TokenInstruction): vo
   });
 }
 
-function create(
-  world: World,
-  { token: name, uses = 1, seconds = 300 }: Extract<TokenInstruction, { do: 'token' }>,
-): void {
+function create(world: World, { token: name, uses = 1, seconds = 300 }: Fields<typeof tokenFields>): void {
   const issuer = world.leader;
   const created = enrolmentServiceOf(issuer, world.seed)?.create({
     usesMax: uses,
