@@ -18,21 +18,15 @@ import type { DefinitionsDirectory } from '../deploy/operate/local/definitions-d
 import type { DeployNodeStore } from '../deploy/store/index.ts';
 import { apart } from '../library/apart.ts';
 import type { WarnProgram } from '../library/warn-program.ts';
-import { type NotifyOptions, notifierProblems, provideNotifier } from '../notifier/provide-notifier.ts';
+import { notifierProblems, provideNotifier } from '../notifier/provide-notifier.ts';
 import { type Problem, wantedVersion } from '../operator/index.ts';
 import { type Clock, type NodeLog, rejoinRouteNote, type Signer } from '../ports/index.ts';
 import { problemEntry, problemOf } from '../protocol/index.ts';
 import { DiskWatch } from './disk-watch.ts';
 import type { InspectedParts } from './node-inspector.ts';
+import type { NodeOptions } from './node-options.ts';
 import { foreignTokenProblems, provideTokenJoin, tokenJoinProblems } from './provide-token-join.ts';
 import { systemClock as clock, systemRandom as random } from './system-ports.ts';
-
-interface ActorOptions extends NotifyOptions {
-  readonly join?: string;
-  readonly label?: string;
-  readonly joinRefused?: (message: string) => void;
-  readonly helper?: string;
-}
 
 interface ActorParts extends Pick<InspectedParts, 'dataDir' | 'system' | 'served' | 'endpoint'> {
   readonly store: DeployNodeStore;
@@ -49,7 +43,7 @@ interface ActorRow extends Child {
 }
 
 export function daemonActors(
-  { join, label, joinRefused, helper, notify, notifyAfter }: ActorOptions,
+  { join, label, joinRefused, helper, notify, notifyAfter }: NodeOptions,
   parts: ActorParts,
 ): Children<ActorRow> {
   const { system, served, store, endpoint, signer, systemApps, definitions, log, warn } = parts;

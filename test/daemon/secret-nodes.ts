@@ -1,6 +1,7 @@
 /** Real nodes in this process, operated through the command line, for the tests about secrets and levels. */
 import { expect, onTestFinished, vi } from 'vitest';
-import { type NodeOptions, startNode } from '../../src/daemon/node.ts';
+import { startNode } from '../../src/daemon/node.ts';
+import type { NodeOptions } from '../../src/daemon/node-options.ts';
 import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import { wantedVersion } from '../../src/operator/grove-view.ts';
 import { type Payload, secretsByKey } from '../../src/protocol/index.ts';

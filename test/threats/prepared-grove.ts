@@ -4,7 +4,8 @@
  */
 import { join } from 'node:path';
 import { expect, vi } from 'vitest';
-import { type GroveNode, type NodeOptions, startNode } from '../../src/daemon/node.ts';
+import { type GroveNode, startNode } from '../../src/daemon/node.ts';
+import type { NodeOptions } from '../../src/daemon/node-options.ts';
 import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import { signedPayloadOf } from '../../src/operator/grove-view.ts';
 import type { Json, SignedPayload } from '../../src/protocol/index.ts';

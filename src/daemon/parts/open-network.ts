@@ -4,29 +4,13 @@ import type { NodeLog, Signer } from '../../ports/index.ts';
 import { ipv4Problems } from '../../problems/ipv4-problem.ts';
 import { parseAddress, problemOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../../store/index.ts';
-import {
-  createEndpoint,
-  createNodeSigner,
-  type Endpoint,
-  loadLibsodium,
-  type TransportLimits,
-} from '../../transport/index.ts';
+import { createEndpoint, createNodeSigner, type Endpoint, loadLibsodium } from '../../transport/index.ts';
 import { DefaultListening } from '../default-listening.ts';
 import { readToken } from '../enrol-node.ts';
+import type { NodeOptions } from '../node-options.ts';
 import type { OpenParts } from '../open-parts.ts';
 import { listenUnset } from '../settings-table.ts';
 import type { Disk } from './open-disk.ts';
-
-interface NetworkOptions {
-  readonly dataDir: string;
-  readonly listen?: readonly string[];
-  readonly advertise?: readonly string[];
-  readonly quic?: boolean;
-  readonly tcp?: boolean;
-  readonly proxy?: string;
-  readonly limits?: Partial<TransportLimits>;
-  readonly join?: string;
-}
 
 export interface Network {
   readonly endpoint: Endpoint;
@@ -39,7 +23,7 @@ export interface Network {
 }
 
 export async function openNetwork(
-  options: NetworkOptions,
+  options: NodeOptions,
   { store, identity, wasEverywhere }: Disk,
   log: NodeLog,
   opened: OpenParts,
@@ -64,7 +48,7 @@ export async function openNetwork(
 }
 
 async function listenByDefault(
-  { dataDir, join }: NetworkOptions,
+  { dataDir, join }: NodeOptions,
   store: NodeStore,
   endpoint: Endpoint,
   wasEverywhere: boolean,

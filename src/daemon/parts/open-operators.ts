@@ -2,15 +2,11 @@
 
 import { whenStoreFails } from '../../../actors/index.ts';
 import type { DeployNode } from '../../deploy/method.ts';
-import type {
-  DefinitionsDirectory,
-  DefinitionsOutcome,
-} from '../../deploy/operate/local/definitions-directory.ts';
+import type { DefinitionsDirectory } from '../../deploy/operate/local/definitions-directory.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import { ownHostname } from '../../files/index.ts';
 import type { FeedBroadcaster } from '../../inspector/index.ts';
 import {
-  type MethodOutcome,
   type OperatorServer,
   openAuthorisedKeys,
   type Problem,
@@ -27,22 +23,12 @@ import { suspendOutdatedCopy } from '../copy-mark.ts';
 import { methods } from '../methods/index.ts';
 import { offerFeeds } from '../node-inspector.ts';
 import { keepLocalKey } from '../node-keys.ts';
+import type { NodeOptions } from '../node-options.ts';
 import type { OpenParts } from '../open-parts.ts';
 import { describeSettings } from '../settings-table.ts';
 import { systemClock, uptimeMs } from '../system-ports.ts';
 import type { Network } from './open-network.ts';
 import type { Running } from './start-system.ts';
-
-/** A bug report describes all further options too. */
-interface OperatorOptions {
-  readonly dataDir: string;
-  readonly quic?: boolean;
-  readonly tcp?: boolean;
-  readonly helper?: string;
-  reload?(node: {
-    applyDefinitions(directory: string | null): Promise<DefinitionsOutcome>;
-  }): Promise<MethodOutcome>;
-}
 
 interface OperatorParts {
   readonly store: DeployNodeStore;
@@ -61,7 +47,7 @@ export interface Operators {
   problems(): readonly Problem[];
 }
 
-export function openOperators(options: OperatorOptions, parts: OperatorParts, opened: OpenParts): Operators {
+export function openOperators(options: NodeOptions, parts: OperatorParts, opened: OpenParts): Operators {
   const { dataDir } = options;
   const { store, network, running, served, definitions, log, uptimeSeconds, broadcaster } = parts;
   const { endpoint, signer } = network;
@@ -115,7 +101,7 @@ const noConfiguration = refuse(
   'this node runs inside another program, which gives it its options: there is no config file to read again. To change them, call `close` and then `startNode`',
 );
 
-function surroundingsOf(options: OperatorOptions, { store, network: { endpoint }, running }: OperatorParts) {
+function surroundingsOf(options: NodeOptions, { store, network: { endpoint }, running }: OperatorParts) {
   const { system, apps } = running;
   const paths = (endpoint.narrowPaths ?? []).map(({ address, isCertain }) => ({
     address,
@@ -135,7 +121,7 @@ function surroundingsOf(options: OperatorOptions, { store, network: { endpoint }
 }
 
 /** Why a carrier is not used; null for one that is. */
-function unusedCarriers({ quic = true, tcp = true }: OperatorOptions, { missing }: Endpoint) {
+function unusedCarriers({ quic = true, tcp = true }: NodeOptions, { missing }: Endpoint) {
   const why = (name: 'quic' | 'tcp', isOn: boolean) =>
     isOn ? (missing.find(({ carrier }) => carrier === name)?.detail ?? null) : 'switched off';
   return { quic: why('quic', quic), tcp: why('tcp', tcp) };

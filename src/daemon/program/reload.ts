@@ -5,7 +5,7 @@ import { type MethodOutcome, refuse } from '../../operator/index.ts';
 import type { NodeLog } from '../../ports/index.ts';
 import type { Json, Refusal, Result } from '../../protocol/types.ts';
 import type { ResultOf } from '../methods/index.ts';
-import type { ReloadableNode } from '../node.ts';
+import type { ReloadableNode } from '../node-options.ts';
 import { settingRows, valueIn } from '../settings-table.ts';
 import { type Configuration, ConfigurationError } from './configuration.ts';
 

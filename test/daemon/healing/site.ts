@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { expect, onTestFinished, vi } from 'vitest';
-import type { NodeOptions } from '../../../src/daemon/node.ts';
+import type { NodeOptions } from '../../../src/daemon/node-options.ts';
 import type { RecordedValue } from '../../../src/deploy/apps/ports/recorded-app.ts';
 import { appsIn, shortHashOf } from '../../../src/deploy/apps/store/recorded-apps.ts';
 import { rolloutOf } from '../../../src/deploy/operate/fleet/rollout.ts';
