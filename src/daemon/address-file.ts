@@ -15,13 +15,6 @@ export const addressFileRetryMs = 5_000;
 
 const spareName = 'reserve.address';
 
-interface AddressFile {
-  /** The problem to report while the file cannot be written. */
-  problems(): readonly Problem[];
-  /** Stops writing the file and removes it. */
-  remove(): void;
-}
-
 interface AddressFileOptions {
   readonly dataDir: string;
   readonly listening: readonly string[];
@@ -32,7 +25,7 @@ interface AddressFileOptions {
 }
 
 /** Writes the file at once. If that fails, it reports a problem and retries. */
-export function writeAddressFile(options: AddressFileOptions): AddressFile {
+export function writeAddressFile(options: AddressFileOptions) {
   const { dataDir, listening, clock, log, keepsSpare } = options;
   const path = join(dataDir, addressFileName);
   const spare = join(dataDir, spareName);
@@ -55,7 +48,9 @@ export function writeAddressFile(options: AddressFileOptions): AddressFile {
 
   attempt();
   return {
-    problems: () => (problem === null ? [] : [problem]),
+    /** The problem to report while the file cannot be written. */
+    problems: (): readonly Problem[] => (problem === null ? [] : [problem]),
+    /** Stops writing the file and removes it. */
     remove: () => {
       clock.clearTimeout(retry);
       // After a failed write, a file with this name was written by somebody else and stays.

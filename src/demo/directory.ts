@@ -6,19 +6,15 @@ import { makeDirectory } from '../files/index.ts';
 import type { DemoOptions } from './arguments.ts';
 import { DemoError } from './demo-error.ts';
 
-export interface DemoDirectory {
-  readonly path: string;
-  readonly isKept: boolean;
-  /** Removes a temporary directory. Synchronous, so that it also works while the process exits. */
-  release(): void;
-}
+export type DemoDirectory = ReturnType<typeof openDirectory>;
 
 /** Throws `DemoError` when the directory named cannot be used. */
-export function openDirectory({ directory, keep }: DemoOptions): DemoDirectory {
+export function openDirectory({ directory, keep }: DemoOptions) {
   const path = directory === null ? mkdtempSync(join(tmpdir(), 'grove-demo-')) : claim(resolve(directory));
   return {
     path,
     isKept: keep,
+    /** Removes a temporary directory. Synchronous, so that it also works while the process exits. */
     release: () => {
       if (!keep) rmSync(path, { recursive: true, force: true, maxRetries: 3 });
     },

@@ -7,7 +7,6 @@ import {
   readNodeAddresses,
   readNodeFingerprint,
 } from '../operator/index.ts';
-import type { Json } from '../protocol/types.ts';
 import { DemoError } from './demo-error.ts';
 
 /** Stands before every event that a node has kept. */
@@ -24,26 +23,10 @@ export interface Applied {
   readonly author?: 'user' | 'demo' | 'node' | undefined;
 }
 
-export interface EventWatch {
-  /** Resolves with the moment the node said that it holds `seq` or something newer. */
-  applied(seq: number): Promise<number>;
-  /** Resolves when an app of the node has run with version `seq` or a later one. */
-  told(seq: number): Promise<void>;
-  /** Resolves when the node has had a link to each of `fingerprints`. */
-  linked(fingerprints: readonly string[]): Promise<void>;
-  /** Asks the node something. Throws `DemoError` when it refuses. */
-  ask(method: string): Promise<Json>;
-  /** Of the newest event read. */
-  lastId(): string;
-  close(): Promise<void>;
-}
+export type EventWatch = Awaited<ReturnType<typeof watchEvents>>;
 
 /** Reads the stored and the new events of the node after `since`. Throws `OperatorError`. */
-export async function watchEvents(
-  dataDir: string,
-  since: string,
-  onApplied: (applied: Applied) => void,
-): Promise<EventWatch> {
+export async function watchEvents(dataDir: string, since: string, onApplied: (applied: Applied) => void) {
   const [address = ''] = readNodeAddresses(dataDir);
   const fingerprint = readNodeFingerprint(dataDir);
   const client = await connectOperator({ address, fingerprint, identity: readLocalOperatorKey(dataDir) });
@@ -73,17 +56,22 @@ export async function watchEvents(
   const subscribed = await client.subscribe(since, read);
   if (!subscribed.ok) throw new DemoError(`the node does not tell its events: ${subscribed.reason.message}`);
   return {
-    applied: async (seq) => {
+    /** Resolves with the moment the node said that it holds `seq` or something newer. */
+    applied: async (seq: number) => {
       await until(() => newest.seq >= seq);
       return newest.at;
     },
-    told: (seq) => until(() => appliedSeq >= seq),
-    linked: (fingerprints) => until(() => fingerprints.every((fp) => greeted.has(fp))),
-    ask: async (method) => {
+    /** Resolves when an app of the node has run with version `seq` or a later one. */
+    told: (seq: number) => until(() => appliedSeq >= seq),
+    /** Resolves when the node has had a link to each of `fingerprints`. */
+    linked: (fingerprints: readonly string[]) => until(() => fingerprints.every((fp) => greeted.has(fp))),
+    /** Asks the node something. Throws `DemoError` when it refuses. */
+    ask: async (method: string) => {
       const answer = await client.request(method);
       if (answer.ok) return answer.value;
       throw new DemoError(`${method} was refused: ${answer.reason.message}`);
     },
+    /** Of the newest event read. */
     lastId: () => lastId,
     close: () => client.dispose(),
   };

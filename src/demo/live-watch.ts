@@ -5,23 +5,18 @@ import type { Applied } from './event-watch.ts';
 /** Changes that some nodes still lack; a node that skipped one never reports it. */
 const unfinishedMax = 64;
 
-interface LiveWatch {
-  /** Starts the reports. Before that, the demo reports its own changes. */
-  begin(): void;
-  note(node: DemoNode, applied: Applied): void;
-}
-
 export function createLiveWatch(
   nodesCount: number,
   show: (seq: number, paramsChanged: readonly string[], ms: number) => void,
-): LiveWatch {
+) {
   const unfinished = new Map<number, Map<DemoNode, Applied>>();
   let isLive = false;
   return {
+    /** Starts the reports. Before that, the demo reports its own changes. */
     begin: () => {
       isLive = true;
     },
-    note: (node, applied) => {
+    note: (node: DemoNode, applied: Applied) => {
       if (!isLive) return;
       const { seq, at } = applied;
       const nodes = unfinished.get(seq) ?? new Map<DemoNode, Applied>();

@@ -10,21 +10,7 @@ export interface Outcome {
   readonly ms: number;
 }
 
-export interface Report {
-  cast(nodes: readonly DemoNode[]): void;
-  why(sentence: string): void;
-  command(node: DemoNode, words: readonly string[], outcome: Outcome): void;
-  /** A command that ran on a machine, and the line that an app wrote to `source`; either may be empty. */
-  told(machine: Pick<DemoNode, 'name'>, command: string, line: string, source?: string): void;
-  /** Why the leader aborted a trial. */
-  aborted(reason: string): void;
-  publishes(latencies: readonly number[]): void;
-  agreed(members: readonly Member[]): void;
-  /** How to send commands to the nodes, and how to end the demo. */
-  invitation(lines: readonly string[]): void;
-  /** A change by the user, with the time from the first to the last node. */
-  seen(seq: number, paramsChanged: readonly string[], ms: number): void;
-}
+export type Report = ReturnType<typeof createReport>;
 
 interface ReportOptions {
   readonly write: (text: string) => void;
@@ -37,7 +23,7 @@ interface ReportOptions {
 const commandColumns = 67;
 const wordCharactersMax = 16;
 
-export function createReport({ write, colours, columns }: ReportOptions): Report {
+export function createReport({ write, colours, columns }: ReportOptions) {
   const style = (code: number) => (text: string) => (colours ? `\u001b[${code}m${text}\u001b[0m` : text);
   const [strong, dim, good, bad] = [style(1), style(2), style(32), style(31)];
   /** Once a terminal shows the invitation, each line replaces the last, so that nothing scrolls. */
@@ -47,7 +33,7 @@ export function createReport({ write, colours, columns }: ReportOptions): Report
     write(isPinned ? `\r\u001b[K${fitted.split('\n', 1)[0]}` : `${fitted}\n`);
   };
   return {
-    cast: (nodes) => {
+    cast: (nodes: readonly DemoNode[]) => {
       line(
         'A grove of three nodes on this machine: three seedlingd processes, each with its own key and' +
           `${columns === undefined ? '\n' : ' '}database. Times are from the command to the last node that has applied the change.`,
@@ -57,11 +43,11 @@ export function createReport({ write, colours, columns }: ReportOptions): Report
         line(`  ${strong(name)}  ${shortened(fingerprint)}  ${address}`);
       }
     },
-    why: (sentence) => {
+    why: (sentence: string) => {
       line();
       line(sentence);
     },
-    command: ({ name }, words, { seq, reached, ms }) => {
+    command: ({ name }: DemoNode, words: readonly string[], { seq, reached, ms }: Outcome) => {
       const typed = `  ${dim(`${name}$`)} ${strong(commandLine(words))}`;
       const nodes = reached === 1 ? '1 node ' : `${reached} nodes`;
       const outcome = `${dim(`version ${String(seq).padEnd(3)}`)} ${good(`${nodes}  ${milliseconds(ms)}`)}`;
@@ -70,14 +56,16 @@ export function createReport({ write, colours, columns }: ReportOptions): Report
       const gap = start - columnsOf(typed);
       line(typed + (gap > 0 ? ' '.repeat(gap) : `\n${' '.repeat(start)}`) + outcome);
     },
-    told: ({ name }, command, wrote, source = 'sign.txt') => {
+    /** A command that ran on a machine, and the line that an app wrote to `source`; either may be empty. */
+    told: ({ name }: Pick<DemoNode, 'name'>, command: string, wrote: string, source = 'sign.txt') => {
       // The sentence of a scene says more than its command.
       if (isPinned) return;
       if (command !== '') line(`  ${dim(`${name}$`)} ${strong(command)}`);
       if (wrote !== '') line(`  ${dim(`${name}  ${source}`)}  ${good(wrote)}`);
     },
-    aborted: (reason) => line(`  ${bad('exit code 4:')} ${reason}`),
-    publishes: (latencies) => {
+    /** Why the leader aborted a trial. */
+    aborted: (reason: string) => line(`  ${bad('exit code 4:')} ${reason}`),
+    publishes: (latencies: readonly number[]) => {
       const spread = spreadOf(latencies);
       if (spread === null) return;
       line();
@@ -85,21 +73,23 @@ export function createReport({ write, colours, columns }: ReportOptions): Report
         latencies.length === 1 ? '1 more change' : `${latencies.length} more changes, one after the other`;
       line(`${changes}: ${good(spreadText(spread))}.`);
     },
-    agreed: (members) => {
+    agreed: (members: readonly Member[]) => {
       line();
       for (const { name, seq, params } of members) {
         const held = Object.entries(params).map(([param, value]) => `${param} = ${value}`);
         line(`  ${strong(name)}  ${good('holds')} version ${seq}, ${held.join(', ')}`);
       }
     },
-    invitation: (lines) => {
+    /** How to send commands to the nodes, and how to end the demo. */
+    invitation: (lines: readonly string[]) => {
       line();
       // A line to paste is never broken.
       for (const text of lines)
         write(`${text.startsWith('  ') ? strong(text) : fitColumns(text, columns)}\n`);
       isPinned = columns !== undefined;
     },
-    seen: (seq, paramsChanged, ms) => {
+    /** A change by the user, with the time from the first to the last node. */
+    seen: (seq: number, paramsChanged: readonly string[], ms: number) => {
       const what = paramsChanged.length === 0 ? 'members changed' : paramsChanged.map(shownWord).join(', ');
       line(
         `version ${seq}  ${what}  ${good(`all nodes have it, the last ${milliseconds(ms).trim()} after the first`)}`,

@@ -4,17 +4,7 @@ import type { AnswerOf } from '../daemon/methods/index.ts';
 import { DemoError } from './demo-error.ts';
 import type { DemoNode } from './demo-node.ts';
 
-export interface Member {
-  readonly name: string;
-  readonly fingerprint: string;
-  readonly address: string;
-  readonly seq: number;
-  readonly payloadHash: string;
-  /** Without the text of the signed app. */
-  readonly params: { readonly [name: string]: string };
-  /** Times the command of the node's app ran. */
-  readonly appRuns: number;
-}
+export type Member = Readonly<Awaited<ReturnType<typeof readMember>>>;
 
 export interface StoryResult {
   readonly publishes: number;
@@ -36,7 +26,7 @@ export interface SignedAppResult {
 }
 
 /** The node's own report of its membership. */
-export async function readMember(node: DemoNode): Promise<Member> {
+export async function readMember(node: DemoNode) {
   const status = (await node.ask('/grove/status')) as AnswerOf<'/grove/status'>;
   if (!status.is_member) throw new Error(`${node.name} is in no grove`);
   const params = (await node.ask('/grove/params')) as AnswerOf<'/grove/params'>;
@@ -46,9 +36,11 @@ export async function readMember(node: DemoNode): Promise<Member> {
     address: node.address,
     seq: status.current_seq,
     payloadHash: status.payload_hash,
+    /** Without the text of the signed app. */
     params: Object.fromEntries(
       params.flatMap(({ name, kind, value }) => (kind === 'app' ? [] : [[name, value]])),
     ),
+    /** Times the command of the node's app ran. */
     appRuns: node.signLines.length,
   };
 }

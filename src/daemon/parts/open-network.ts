@@ -1,6 +1,6 @@
 /** Opens the node's one endpoint, and says what is missing from it. */
 import type { Problem } from '../../operator/index.ts';
-import type { NodeLog, Signer } from '../../ports/index.ts';
+import type { NodeLog } from '../../ports/index.ts';
 import { ipv4Problems } from '../../problems/ipv4-problem.ts';
 import { parseAddress, problemOf } from '../../protocol/index.ts';
 import type { NodeStore } from '../../store/index.ts';
@@ -12,22 +12,14 @@ import type { OpenParts } from '../open-parts.ts';
 import { listenUnset } from '../settings-table.ts';
 import type { Disk } from './open-disk.ts';
 
-export interface Network {
-  readonly endpoint: Endpoint;
-  readonly signer: Signer;
-  /** Null when an option says where the node listens. */
-  readonly byDefault: DefaultListening | null;
-  /** Whether the node listens on loopback now, and whether it listens on loopback only. */
-  reach(): { readonly onLoopback: boolean; readonly loopbackOnly: boolean };
-  problems(): readonly Problem[];
-}
+export type Network = Awaited<ReturnType<typeof openNetwork>>;
 
 export async function openNetwork(
   options: NodeOptions,
   { store, identity, wasEverywhere }: Disk,
   log: NodeLog,
   opened: OpenParts,
-): Promise<Network> {
+) {
   const { listen = listenUnset, advertise = [], quic = true, tcp = true, proxy } = options;
   const limits = options.limits === undefined ? {} : { limits: options.limits };
   const endpoint = opened.add(await createEndpoint({ identity, listen, log, quic, tcp, proxy, ...limits }));
@@ -41,7 +33,9 @@ export async function openNetwork(
   return {
     endpoint,
     signer: createNodeSigner(identity),
+    /** Null when an option says where the node listens. */
     byDefault,
+    /** Whether the node listens on loopback now, and whether it listens on loopback only. */
     reach: () => reachOf(endpoint.listening, advertise),
     problems: () => [...withoutIpv4, ...portProblems(endpoint)],
   };

@@ -1,12 +1,9 @@
 /** Handles the signals that stop the daemon. It imports nothing, so that it loads before all other modules. */
 
-export interface StopSignals {
-  /** Replaces the action of the signals. Signals that came before the call still have the old action. */
-  become(stop: () => void): Promise<void>;
-}
+export type StopSignals = ReturnType<typeof hearStops>;
 
 /** Before the node starts, a signal ends the process at once, because no file is open or written yet. */
-export function hearStops(): StopSignals {
+export function hearStops() {
   let stop = (): void => process.exit(0);
   for (const name of ['SIGTERM', 'SIGINT']) process.on(name, () => stop());
   const ignoresHangup = process.env.SEEDLING_HANGUP === 'ignored';
@@ -17,7 +14,8 @@ export function hearStops(): StopSignals {
     if (!ignoresHangup) stop();
   });
   return {
-    become: async (next) => {
+    /** Replaces the action of the signals. Signals that came before the call still have the old action. */
+    become: async (next: () => void) => {
       // Two turns of the event loop, because the present one may have delivered its signals before this call.
       await turnOfEventLoop();
       await turnOfEventLoop();

@@ -10,22 +10,7 @@ import { type Plan, parsePlan } from '../plan/index.ts';
 import { type Scenario, scenarioNamed, scenarios } from '../scenarios/index.ts';
 import type { Job, JobFiles } from './job.ts';
 
-export interface SimOptions {
-  readonly job: Job;
-  /** Seeds played, from the job's on. */
-  readonly seeds: number;
-  /** Plays every scenario with every seed, instead of the next scenario for each seed. */
-  readonly everyScenario: boolean;
-  /** Numbers of nodes to compare; empty for one run. */
-  readonly growth: readonly number[];
-  readonly json: boolean;
-  readonly threads: number;
-  readonly listsScenarios: boolean;
-  /** Where to serve the page that shows the run; null for not at all. */
-  readonly inspect: string | null;
-  /** A trace file to show in place of a run. */
-  readonly open?: string;
-}
+export type SimOptions = Readonly<ReturnType<typeof toOptions>>;
 
 /** Wrong use, or help that was asked for: `text` is to be shown. */
 export class UsageError extends Error {
@@ -164,7 +149,7 @@ Examples:
     );
 }
 
-function toOptions(raw: RawOptions): SimOptions {
+function toOptions(raw: RawOptions) {
   const { trace = null, states = false, mermaid = null, window = null, plot = null } = raw;
   const files: JobFiles = { trace, states, mermaid, window, plot };
   const growth = raw.growth === undefined ? [] : raw.growth === true ? growthDefault : raw.growth;
@@ -198,13 +183,18 @@ function toOptions(raw: RawOptions): SimOptions {
       files,
       shrinks: raw.shrink,
     },
+    /** Seeds played, from the job's on. */
     seeds: raw.seeds,
+    /** Plays every scenario with every seed, instead of the next scenario for each seed. */
     everyScenario,
+    /** Numbers of nodes to compare; empty for one run. */
     growth,
     json: raw.json ?? false,
     threads: raw.jobs,
     listsScenarios: raw.scenarios ?? false,
+    /** Where to serve the page that shows the run; null for not at all. */
     inspect,
+    /** A trace file to show in place of a run. */
     ...(raw.open !== undefined && { open: raw.open }),
   };
 }

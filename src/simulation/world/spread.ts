@@ -25,20 +25,7 @@ export interface Spread {
   reportedAt: number;
 }
 
-export interface SpreadTimes {
-  readonly seq: number;
-  readonly reached: number;
-  readonly expected: number;
-  /** Milliseconds from the leader's commit until half, 99 % and all of those expected had it; null when that never came. */
-  readonly half_ms: number | null;
-  readonly p99_ms: number | null;
-  readonly all_ms: number | null;
-  /** Milliseconds until the leader had a report of the version from every member; null when that never came. */
-  readonly reported_ms: number | null;
-  readonly hops_max: number;
-  /** Payload lines received by each node that is not the leader, on average. */
-  readonly copies_per_node: number;
-}
+export type SpreadTimes = Readonly<ReturnType<typeof spreadTimes>>;
 
 export class SpreadBook {
   readonly #nodes: number;
@@ -102,7 +89,7 @@ export class SpreadBook {
   }
 }
 
-export function spreadTimes(spread: Spread): SpreadTimes {
+export function spreadTimes(spread: Spread) {
   const { seq, appliedAt, publishedAt, hops, copies } = spread;
   const expected = spread.expected.size;
   const times = [...appliedAt]
@@ -117,11 +104,14 @@ export function spreadTimes(spread: Spread): SpreadTimes {
     seq,
     reached: times.length,
     expected,
+    /** Milliseconds from the leader's commit until half, 99 % and all of those expected had it; null when that never came. */
     half_ms: after(Math.ceil(expected / 2)),
     p99_ms: after(Math.ceil(expected * 0.99)),
     all_ms: after(expected),
+    /** Milliseconds until the leader had a report of the version from every member; null when that never came. */
     reported_ms: Number.isNaN(spread.reportedAt) ? null : rounded(spread.reportedAt - publishedAt),
     hops_max: hops.reduce((most, count) => Math.max(most, count), 0),
+    /** Payload lines received by each node that is not the leader, on average. */
     copies_per_node: rounded(copies / followers),
   };
 }
