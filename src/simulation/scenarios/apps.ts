@@ -1,23 +1,16 @@
 /** Scenarios with apps that follow grove params: early, late, slow, failing and offline ones. */
 import type { Action } from '../plan/index.ts';
 import type { Scenario } from './scenario.ts';
-import { at, followers, minute, outage, publishes, second } from './steps.ts';
+import { at, boundApp, followers, minute, outage, publishes, second } from './steps.ts';
 
 const app = 'web';
-
-/** An app with two params, one of which follows the grove's greeting. */
-function boundApp(node: number, time: number): Action[] {
-  return [
-    ...at(time, { do: 'create-app', node, app, params: ['greeting', 'motto'] }),
-    ...at(time + second, { do: 'map', node, app, param: 'greeting', to: 'greeting' }),
-  ];
-}
 
 /** The grove has a greeting, and every follower an app that follows it, ten seconds from the beginning. */
 function boundApps(nodes: number): Action[] {
   return [
     ...publishes(0, 1, second, 'the first'),
-    ...followers(nodes).flatMap((node) => boundApp(node, 5 * second)),
+    // An app with two params, one of which follows the grove's greeting.
+    ...followers(nodes).flatMap((node) => boundApp(node, { params: ['greeting', 'motto'] })),
   ];
 }
 
@@ -156,10 +149,7 @@ export const localApps: readonly Scenario[] = [
       return {
         plan: [
           ...publishes(0, 1, second, 'the first'),
-          ...followers(nodes).flatMap((node) => [
-            ...at(5 * second, { do: 'create-app', node, app, params: ['greeting'], confirms: true }),
-            ...at(6 * second, { do: 'map', node, app, param: 'greeting', to: 'greeting' }),
-          ]),
+          ...followers(nodes).flatMap((node) => boundApp(node, { confirms: true })),
           ...rounds.flatMap(({ value, after }, round) => [
             ...dying(10 * second + round * roundMs, after),
             ...at(10 * second + round * roundMs, { do: 'publish', value }),

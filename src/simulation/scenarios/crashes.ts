@@ -3,7 +3,7 @@ import type { Action } from '../plan/index.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { crashPoints } from '../world/simulated-disk.ts';
 import type { Scenario } from './scenario.ts';
-import { at, followers, publishes, second } from './steps.ts';
+import { at, boundApp, followers, publishes, second } from './steps.ts';
 
 interface Death {
   readonly point: (typeof crashPoints)[number];
@@ -75,8 +75,7 @@ export const crashes: readonly Scenario[] = [
       plan: [
         ...publishes(0, 1, second, 'the first'),
         ...followers(nodes).flatMap((node) => [
-          ...at(5 * second, { do: 'create-app', node, app: 'web', params: ['greeting'] }),
-          ...at(6 * second, { do: 'map', node, app: 'web', param: 'greeting', to: 'greeting' }),
+          ...boundApp(node),
           ...at(9 * second, { do: 'commands', node, app: 'web', ms: random.between(second, 15 * second) }),
         ]),
         // The last crash is not followed by a publish, so the interrupted work itself has to finish.

@@ -1,8 +1,8 @@
 /** A scenario in which members with apps are restored without their recovery files. */
 import type { Scenario } from './scenario.ts';
-import { at, followers, second } from './steps.ts';
+import { at, boundApp, followers, second } from './steps.ts';
 
-const [app, window] = ['web', 'quiet-hours'];
+const window = 'quiet-hours';
 
 export const restoredApps: Scenario = {
   name: 'apps-restored',
@@ -15,15 +15,7 @@ export const restoredApps: Scenario = {
     const members = followers(nodes);
     for (const node of members)
       plan.push(
-        ...at(5 * second, {
-          do: 'create-app',
-          node,
-          app,
-          params: ['greeting'],
-          confirms: true,
-          ...(node % 2 === 0 && { window }),
-        }),
-        ...at(6 * second, { do: 'map', node, app, param: 'greeting', to: 'greeting' }),
+        ...boundApp(node, { confirms: true, ...(node % 2 === 0 && { window }) }),
         ...at(20 * second, { do: 'backup', node }),
       );
     let time = 30 * second;

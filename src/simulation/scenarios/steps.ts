@@ -32,3 +32,13 @@ export function followers(nodes: number): number[] {
 export function everybody(nodes: number): number[] {
   return Array.from({ length: nodes }, (_, index) => index);
 }
+
+type AppFields = Partial<Omit<Extract<Instruction, { do: 'create-app' }>, 'do' | 'node' | 'app'>>;
+
+/** Creates the app `web` after five seconds. A second later its param `greeting` follows the grove's. */
+export function boundApp(node: number, fields: AppFields = {}): Action[] {
+  return [
+    ...at(5 * second, { do: 'create-app', node, app: 'web', params: ['greeting'], ...fields }),
+    ...at(6 * second, { do: 'map', node, app: 'web', param: 'greeting', to: 'greeting' }),
+  ];
+}

@@ -4,7 +4,7 @@ import { storeDamages } from '../world/damaged-store.ts';
 import { worldBeganAt } from '../world/node-clock.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';
 import type { Scenario } from './scenario.ts';
-import { at, minute, second } from './steps.ts';
+import { at, boundApp, minute, second } from './steps.ts';
 
 const minutes = 30;
 const [app, window] = ['web', 'quiet-hours'];
@@ -23,10 +23,7 @@ export const maintenanceWindows: Scenario = {
       { do: 'publish', name: window, value: someHours(random) },
     );
     for (let node = 1; node < nodes; node += 1) {
-      plan.push(
-        ...at(5 * second, { do: 'create-app', node, app, params: ['greeting'], confirms: true, window }),
-        ...at(6 * second, { do: 'map', node, app, param: 'greeting', to: 'greeting' }),
-      );
+      plan.push(...boundApp(node, { confirms: true, window }));
       plan.push(...at(random.between(minute, 5 * minute), { do: 'backup', node }));
       // Each node meets every fault, one in four minutes.
       const shift = random.below(faults.length);
