@@ -22,7 +22,13 @@ export async function readInput(
   remedy = '',
   bytesMax = inputBytesMax,
 ): Promise<string> {
-  return path === '-' ? readStdin(io.stdin, remedy, bytesMax) : readFile(io, path, remedy, bytesMax);
+  if (path === '-') return readStdin(io.stdin, remedy, bytesMax);
+  if (path === '') throw usageError('the name of the file is empty');
+  try {
+    return readTextFile(expandHome(path, io.env), bytesMax, remedy);
+  } catch (cause) {
+    throw usageError((cause as Error).message, { cause });
+  }
 }
 
 /** A params file may hold all values of the largest grove. */
@@ -51,15 +57,6 @@ export function definitionFiles(directory: string): readonly string[] {
 /** What an input is called in messages about its lines. */
 export function inputName(path: string): string {
   return path === '-' ? 'standard input' : path;
-}
-
-function readFile(io: CtlIo, path: string, remedy: string, bytesMax: number): string {
-  if (path === '') throw usageError('the name of the file is empty');
-  try {
-    return readTextFile(expandHome(path, io.env), bytesMax, remedy);
-  } catch (cause) {
-    throw usageError((cause as Error).message, { cause });
-  }
 }
 
 async function readStdin(stdin: CtlIo['stdin'], remedy: string, bytesMax: number): Promise<string> {

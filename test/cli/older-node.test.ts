@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished } from 'vitest';
 import { ChangesUnderWay } from '../../src/cli/changes-under-way.ts';
-import { requestOrFail } from '../../src/cli/context.ts';
+import { requestOver } from '../../src/cli/context.ts';
 import { packageVersion } from '../../src/operator/index.ts';
 import { createEndpoint, createEphemeralIdentity } from '../../src/transport/index.ts';
 import { startNode } from '../operator/fixture.ts';
@@ -95,8 +95,6 @@ it.each([
 ])('an unknown %s is refused with the advice to upgrade the node', async (_what, method, params) => {
   const node = await startNode();
   onTestFinished(() => node.stop());
-  const parts = { client: await node.connect(), underWay: new ChangesUnderWay(() => {}) };
-  await expect(requestOrFail(parts, method, params)).rejects.toThrow(
-    /older Grove .* upgrade seedlingd there/,
-  );
+  const request = requestOver(() => node.connect(), new ChangesUnderWay(() => {}));
+  await expect(request(method, params)).rejects.toThrow(/older Grove .* upgrade seedlingd there/);
 });

@@ -1,5 +1,7 @@
 /** `grove group …`: named sets of members, which can have their own values. */
 
+import type { RequestOf } from '../../daemon/methods/index.ts';
+import type { PublishedAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { count, labelList, labelsOf, safe, shownAsJson } from '../output.ts';
@@ -21,14 +23,22 @@ export function addGroupCommands(grove: CtlCommand, run: Run): void {
     .argument('<group>', 'the name of the group; it must differ from every label')
     .argument('[member...]', memberHelp)
     .examples('north clinic-1 clinic-2');
-  addGroupOptions(add).action(run(addMembers));
+  addGroupOptions(add).action(
+    run((context, group: string, members: string[]) =>
+      change(context, '/grove/groups/add', { group, members }),
+    ),
+  );
   const remove = group
     .command('remove')
     .description('take members out of a group, or remove the whole group (leader only)')
     .argument('<group>', 'the name of the group')
     .argument('[member...]', `${memberHelp} (default: the group itself)`)
     .examples('north clinic-2', 'north');
-  addGroupOptions(remove).action(run(removeMembers));
+  addGroupOptions(remove).action(
+    run((context, group: string, named: string[]) =>
+      change(context, '/grove/groups/remove', { group, members: named.length === 0 ? undefined : named }),
+    ),
+  );
   const move = group
     .command('move')
     .description('move members from one group to another, in one version (leader only)')
@@ -36,14 +46,20 @@ export function addGroupCommands(grove: CtlCommand, run: Run): void {
     .argument('<to>', 'the group that they join')
     .argument('<member...>', memberHelp)
     .examples('north south clinic-2');
-  addGroupOptions(move).action(run(moveMembers));
+  addGroupOptions(move).action(
+    run((context, from: string, to: string, members: string[]) =>
+      change(context, '/grove/groups/move', { from, to, members }),
+    ),
+  );
   const rename = group
     .command('rename')
     .description('give a group another name, with its values and tokens, in one version (leader only)')
     .argument('<group>', 'the name of the group')
     .argument('<name>', 'the new name')
     .examples('north northland');
-  addGroupOptions(rename).action(run(renameGroup));
+  addGroupOptions(rename).action(
+    run((context, group: string, name: string) => change(context, '/grove/groups/rename', { group, name })),
+  );
 }
 
 function addGroupOptions(command: CtlCommand): CtlCommand {
@@ -65,50 +81,13 @@ async function list({ request, output }: CommandContext): Promise<void> {
   }
 }
 
-type GroupOptions = ChangeOptions & WaitOptions & { readonly dryRun?: true };
-
-function groupParams(options: GroupOptions) {
-  return { dry_run: options.dryRun, ...changeParams(options) };
-}
-
-async function addMembers(
+async function change<Method extends `/grove/groups/${'add' | 'remove' | 'move' | 'rename'}`>(
   context: CommandContext,
-  group: string,
-  members: string[],
-  options: GroupOptions,
+  method: Method,
+  fields: RequestOf<Method>,
 ): Promise<void> {
-  const answer = await context.request('/grove/groups/add', { group, members, ...groupParams(options) });
-  await finishChange(context, answer, options);
-}
-
-async function removeMembers(
-  context: CommandContext,
-  group: string,
-  named: string[],
-  options: GroupOptions,
-): Promise<void> {
-  const members = named.length === 0 ? undefined : named;
-  const answer = await context.request('/grove/groups/remove', { group, members, ...groupParams(options) });
-  await finishChange(context, answer, options);
-}
-
-async function moveMembers(
-  context: CommandContext,
-  from: string,
-  to: string,
-  members: string[],
-  options: GroupOptions,
-): Promise<void> {
-  const answer = await context.request('/grove/groups/move', { from, to, members, ...groupParams(options) });
-  await finishChange(context, answer, options);
-}
-
-async function renameGroup(
-  context: CommandContext,
-  group: string,
-  name: string,
-  options: GroupOptions,
-): Promise<void> {
-  const answer = await context.request('/grove/groups/rename', { group, name, ...groupParams(options) });
-  await finishChange(context, answer, options);
+  const options = context.options as ChangeOptions & WaitOptions & { readonly dryRun?: true };
+  const params = { ...(fields as object), dry_run: options.dryRun, ...changeParams(options) };
+  const answer = await context.request<string>(method, params);
+  await finishChange(context, answer as PublishedAnswer, options);
 }

@@ -9,13 +9,13 @@ import type { CommandContext } from '../context.ts';
 import { CtlError, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { type Output, safeSentence, showNotes } from '../output.ts';
-import { addPublishOptions } from '../publish-options.ts';
-import { type GoingBackOptions, goBack } from '../releases/going-back.ts';
+import { addPublishOptions, type PublishOptions } from '../publish-options.ts';
+import { goBack } from '../releases/going-back.ts';
 import { withReleaseOutcome } from '../releases/release-outcome.ts';
 import { finishChange } from '../rollouts/finish-change.ts';
 import { levelOption } from './params.ts';
 
-interface RollbackOptions extends GoingBackOptions {
+interface RollbackOptions extends PublishOptions {
   readonly to?: number | string;
   readonly on?: string;
   readonly onAll?: true;

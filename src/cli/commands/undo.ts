@@ -8,8 +8,8 @@ import { inTense, levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { type CtlCommand, collect, type Run } from '../help.ts';
 import { count, type Output, safe, showNotes, shownAsJson, showWarnings } from '../output.ts';
-import { addPublishOptions } from '../publish-options.ts';
-import { type GoingBackOptions, goBack } from '../releases/going-back.ts';
+import { addPublishOptions, type PublishOptions } from '../publish-options.ts';
+import { goBack } from '../releases/going-back.ts';
 import { finishChange, finishShown } from '../rollouts/finish-change.ts';
 import { type VersionName, versionName, versionParams } from '../version-name.ts';
 import { wholeNumber } from './grove.ts';
@@ -29,7 +29,7 @@ function advisingRollback<Version>(parse: (text: string) => Version): (text: str
 async function undoVersion(
   context: CommandContext,
   seq: number | undefined,
-  options: GoingBackOptions,
+  options: PublishOptions,
 ): Promise<void> {
   const answer = await goBack(context, options, (publishing) =>
     context.request('/grove/undo', { seq, ...publishing }),
@@ -84,7 +84,7 @@ export function addUndoCommands(grove: CtlCommand, run: Run): void {
     .action(run(dismiss));
 }
 
-interface RevertOptions extends GoingBackOptions {
+interface RevertOptions extends PublishOptions {
   readonly on?: string[];
   readonly onAll?: true;
   readonly groups?: true;

@@ -4,10 +4,6 @@ import type { CommandContext } from '../context.ts';
 import { CtlError } from '../exit.ts';
 import { type PublishOptions, publishParams } from '../publish-options.ts';
 
-export interface GoingBackOptions extends PublishOptions {
-  readonly dryRun?: true;
-}
-
 type Publishing = Awaited<ReturnType<typeof publishParams>> & { readonly dry_run: true | undefined };
 
 /** The leader waits 20 seconds in each, so they last an hour. */
@@ -15,7 +11,7 @@ const fetchTriesMax = 180;
 
 export async function goBack<Answer>(
   context: CommandContext,
-  options: GoingBackOptions,
+  options: PublishOptions,
   send: (publishing: Publishing) => Promise<Answer>,
 ): Promise<Answer> {
   const publishing = { ...(await publishParams(context, options)), dry_run: options.dryRun };
