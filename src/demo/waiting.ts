@@ -1,4 +1,6 @@
 /** Waits with a time-out and an abort signal. */
+
+import { addAbortListener } from 'node:events';
 import { DemoError } from './demo-error.ts';
 
 interface WaitLimits {
@@ -11,20 +13,8 @@ interface WaitLimits {
 /** Rejects with the signal's reason as soon as it is aborted, and with a `DemoError` after `msMax`. */
 export async function waitFor<Result>(wanted: Promise<Result>, limits: WaitLimits): Promise<Result> {
   const { msMax, signal, late } = limits;
-  let forget = (): void => {};
-  const givenUp = new Promise<never>((_resolve, reject) => {
-    const abort = (): void => reject(signal.reason);
-    const timer = setTimeout(() => reject(new DemoError(late())), msMax);
-    signal.addEventListener('abort', abort);
-    if (signal.aborted) abort();
-    forget = () => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', abort);
-    };
-  });
-  try {
-    return await Promise.race([wanted, givenUp]);
-  } finally {
-    forget();
-  }
+  const { promise: givenUp, reject } = Promise.withResolvers<never>();
+  using _timer = setTimeout(() => reject(new DemoError(late())), msMax);
+  using _listener = addAbortListener(signal, () => reject(signal.reason));
+  return await Promise.race([wanted, givenUp]);
 }
