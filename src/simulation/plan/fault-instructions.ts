@@ -7,7 +7,7 @@ import { crashPoints } from '../world/simulated-disk.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import { restoreApps } from './app-instructions.ts';
-import { lies, lyingOf } from './lies.ts';
+import { type Lie, lyings } from './lies.ts';
 import { actionsMax, type Fields, nodeMax, nodes, ofNode, ofWorld, timeMax } from './step-kind.ts';
 import { endRestoredTokens } from './token-instructions.ts';
 
@@ -97,7 +97,9 @@ export const faultSteps = [
    * use a number twice. `runsApps`: the apps are prepared as by `seedling-ctl restore`.
    */
   ofNode('restore', restoreFields, restore),
-  ofNode('lie', { how: z.enum(lies) }, (node, { how }, world) => node.lie(how, lyingOf(how, world, node))),
+  ofNode('lie', { how: z.enum(Object.keys(lyings) as Lie[]) }, (node, { how }, world) =>
+    node.lie(how, { spoil: (line) => [line], ...lyings[how](world, node) }),
+  ),
   ofNode('strict-window', { on: z.boolean() }, (node, { on }) => {
     node.strictTimestampWindow = on;
   }),
