@@ -11,28 +11,24 @@ import { laptopOf } from './signed-app.ts';
 const program = join(packageRoot(), 'dist/src/cli/seedling-ctl.cjs');
 const script = 'ctl';
 
-/** Lines of text; those to paste are indented. `workingDirectory` is where the person will paste them. */
+/** Lines of text; those to paste are indented. The person will paste them in the demo's directory. */
 export function invitationLines(
   { second, third }: Cast,
   { path, isKept }: DemoDirectory,
-  workingDirectory: string,
-  pageAddress?: string,
-  memberPageAddress?: string,
+  [pageAddress, memberPageAddress]: readonly [string, string],
   ownApp?: OwnApp,
 ): readonly string[] {
-  const near = (file: string) => quoted(relative(workingDirectory, file));
+  const near = (file: string) => quoted(relative(path, file));
   // With `sh`, because the temporary folder may be mounted with noexec.
   const ctl = `  sh ${near(join(path, script))}`;
   return [
-    ...(pageAddress === undefined
-      ? []
-      : ["The nodes keep running. Open the leader's page in a browser:", `  ${pageAddress}`]),
-    ...(memberPageAddress === undefined
-      ? []
-      : [`The page of ${second.name} shows its actors live:`, `  ${memberPageAddress}#/machines`]),
+    "The nodes keep running. Open the leader's page in a browser:",
+    `  ${pageAddress}`,
+    `The page of ${second.name} shows its actors live:`,
+    `  ${memberPageAddress}#/machines`,
     '',
     `In another terminal, change a value. ${script} is seedling-ctl for the leader.`,
-    `  cd ${quoted(workingDirectory)}`,
+    `  cd ${quoted(path)}`,
     `${ctl} set greeting "ata mārie"`,
     `${ctl} --data-dir ${near(third.dataDir)} params`,
     '',

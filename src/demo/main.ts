@@ -59,11 +59,11 @@ async function runDemo(options: DemoOptions): Promise<number> {
     if (options.once) return 0;
     // A script gets nodes that change only when it changes them.
     if (options.json) return await untilOver(over.signal);
-    const [page, memberPage] = await servePages(cast);
+    const pages = await servePages(cast);
     const ownApp = result.signedApp && (await deployOwnApp(cast));
     writeCtlScript(cast, directory);
     live.begin();
-    report.invitation(invitationLines(cast, directory, directory.path, page, memberPage, ownApp));
+    report.invitation(invitationLines(cast, directory, pages, ownApp));
     // Ends the line of news.
     if (columns !== undefined) over.signal.addEventListener('abort', () => write('\n'));
     await scenes.play();

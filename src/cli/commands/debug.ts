@@ -2,11 +2,10 @@
 
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { MethodName } from '../../daemon/methods/index.ts';
 import { expandHome } from '../../files/index.ts';
 import { bundleEventsMax, bundleName, type EventLine, packBundle } from '../../operator/index.ts';
 import type { Json } from '../../protocol/types.ts';
-import type { CommandContext } from '../context.ts';
+import { type CommandContext, ifAnswered } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { count, safe } from '../output.ts';
@@ -57,10 +56,11 @@ export async function collectBundle(context: CommandContext, seconds = secondsDe
     debug,
     ping,
     status: await context.request('/server/status'),
-    peers: await orNull(context, '/grove/peers'),
-    members: await orNull(context, '/grove/members'),
-    params: await orNull(context, '/grove/params'),
-    history: await orNull(context, '/grove/history'),
+    // A node without a grove refuses these requests, and the bundle then contains null.
+    peers: await ifAnswered(context.request('/grove/peers')),
+    members: await ifAnswered(context.request('/grove/members')),
+    params: await ifAnswered(context.request('/grove/params')),
+    history: await ifAnswered(context.request('/grove/history')),
     clock,
     events: (await recentEvents(context)) as unknown as readonly Json[],
   });
@@ -76,12 +76,6 @@ function writeNew(path: string, bytes: Uint8Array): void {
     const why = code === 'EEXIST' ? 'there is a file of that name already: name another one' : message;
     throw new CtlError(exitCodes.usage, 'not_written', `${path} cannot be written: ${why}`, { cause });
   }
-}
-
-/** A node without a grove refuses this request, and the bundle then contains null. */
-async function orNull(context: CommandContext, method: MethodName): Promise<Json> {
-  const answer = await (await context.client()).request(method);
-  return answer.ok ? answer.value : null;
 }
 
 async function recentEvents(context: CommandContext): Promise<readonly EventLine[]> {

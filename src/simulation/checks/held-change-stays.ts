@@ -3,7 +3,7 @@ import { isSealed, type UndoneChanges } from '../../protocol/index.ts';
 import type { Payload, Place, VersionId } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
-import { addPublished, buildsOn, isRecovery, type Published } from './published-versions.ts';
+import { addPublished, branch, buildsOn, isRecovery, type Published } from './published-versions.ts';
 import { lists } from './values-by-the-rules.ts';
 
 const name = 'held-change-stays';
@@ -39,7 +39,7 @@ export function heldChangeStays(): Check {
 
   /** The operator chose where the recovery goes on from, on a node that held these versions. No leader names them again. */
   function leaveOut(lost: Published, recovery: Published): void {
-    for (let step: Published | null = lost; step !== null && !buildsOn(recovery, step); step = step.parent) {
+    for (const step of branch(lost, recovery)) {
       judged.add(step);
       losses.delete(step);
     }

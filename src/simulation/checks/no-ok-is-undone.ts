@@ -9,7 +9,7 @@ import type { Payload } from '../../protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';
-import { addPublished, buildsOn, isRecovery, type Published } from './published-versions.ts';
+import { addPublished, branch, buildsOn, isRecovery, type Published } from './published-versions.ts';
 
 const name = 'no-ok-is-undone';
 
@@ -60,14 +60,6 @@ export function noOkIsUndone(): Check {
       if (branches) judge(world, inForce, newest);
     },
   };
-}
-
-/** The versions up to `tip` that `other` does not build on. */
-function branch(tip: Published, other: Published): readonly Published[] {
-  const steps: Published[] = [];
-  for (let step: Published | null = tip; step !== null && !buildsOn(other, step); step = step.parent)
-    steps.push(step);
-  return steps;
 }
 
 /** A recovery, a takeover without a hand-over, or the withdrawal of a grant. Naming the recovery key also begins an issue of grants. */

@@ -33,3 +33,11 @@ export function buildsOn<Step extends { readonly parent: Step | null }>(later: S
 export function isRecovery(next: Payload, before: Payload): boolean {
   return next.terms?.[0].grant !== before.terms?.[0].grant;
 }
+
+/** The versions up to `tip` that `other` does not build on. */
+export function branch(tip: Published, other: Published): readonly Published[] {
+  const steps: Published[] = [];
+  for (let step: Published | null = tip; step !== null && !buildsOn(other, step); step = step.parent)
+    steps.push(step);
+  return steps;
+}
