@@ -1,7 +1,6 @@
 /** What `seedling-ctl doctor` makes of a node's answers. */
 import { expect, it } from 'vitest';
-import { nameFindings } from '../../src/cli/doctor/name-findings.ts';
-import { nodeFindings } from '../../src/cli/doctor/node-findings.ts';
+import { nameFindings, nodeFindings } from '../../src/cli/doctor/node-findings.ts';
 import { packageVersion } from '../../src/operator/index.ts';
 
 const status = {

@@ -3,13 +3,9 @@
 import { askRollout } from '../../deploy/operate/wait/await-change.ts';
 import { isService, OperatorError } from '../../operator/index.ts';
 import type { CommandContext } from '../context.ts';
-import { databaseFindings } from '../doctor/database-findings.ts';
-import { directoryFindings } from '../doctor/directory-findings.ts';
+import { databaseFindings, directoryFindings } from '../doctor/directory-findings.ts';
 import { bad, type Finding } from '../doctor/finding.ts';
-import { helperFindings } from '../doctor/helper-findings.ts';
-import { nameFindings } from '../doctor/name-findings.ts';
-import { nodeFindings } from '../doctor/node-findings.ts';
-import { pathFindings } from '../doctor/path-findings.ts';
+import { helperFindings, nameFindings, nodeFindings, pathFindings } from '../doctor/node-findings.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf } from '../local-files.ts';

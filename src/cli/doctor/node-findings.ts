@@ -1,12 +1,15 @@
 /** What a running node says about itself, its network, its clock and the other members. */
 
+import { constants } from 'node:fs';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
+import { errorCode, lookUpMsMax, lookUpName } from '../../files/index.ts';
 import { packageVersion } from '../../operator/index.ts';
-import { fewOf } from '../../protocol/index.ts';
+import { fewOf, parseNamedAddress, problemOf } from '../../protocol/index.ts';
 import { spanText } from '../../text/index.ts';
+import { dropsLongPackets } from '../../transport/index.ts';
 import type { RolloutAnswer } from '../answer-types.ts';
 import { count } from '../output.ts';
-import { advice, bad, type Finding, good } from './finding.ts';
+import { accessFailure, advice, bad, type Finding, good } from './finding.ts';
 
 export interface NodeAnswers {
   readonly status: AnswerOf<'/server/status'>;
@@ -108,4 +111,88 @@ function peerFindings(peers: NodeAnswers['peers']): readonly Finding[] {
   const text = `${linked.length} of ${count(peers.length, 'other member')} linked${rest}`;
   // Not every pair of members has a link. `status` already reports a node without any link.
   return [linked.length > 0 ? good('links', text) : advice('links', text)];
+}
+
+/**
+ * Whether the root helper answers now. The node itself learns that only when an app needs the helper.
+ * Empty for a node without a helper, for one that has the problem already, and for a user who may not open the socket.
+ */
+export async function helperFindings({ status }: NodeAnswers): Promise<readonly Finding[]> {
+  const { helper } = status;
+  const { message, actions = [] } = problemOf('helper-silent', null);
+  if (helper?.socket === undefined || helper.is_silent) return [];
+  if (accessFailure(helper.socket, constants.W_OK) === 'EACCES') return [];
+  const { helperAnswers } = await import('../../deploy/helper/index.ts');
+  return [
+    (await helperAnswers(helper.socket))
+      ? good('helper', 'the root helper answers')
+      : { ...bad('helper', message), actions },
+  ];
+}
+
+const pathsMax = 5;
+const pathAdvice =
+  'have the MTU of the tunnel or router corrected; until then keep net.ipv4.tcp_mtu_probing=1 on both machines, as the package sets it';
+
+/** Whether the path to a member drops long packets, as some tunnels and mobile networks do. */
+export async function pathFindings({ status, peers }: NodeAnswers): Promise<readonly Finding[]> {
+  const noticed = status.narrow_paths ?? [];
+  // A link over QUIC carries long packets.
+  const isCutOff = !peers.some(({ connected }) => connected);
+  const dialled = peers
+    .filter(({ carrier, direction }) => isCutOff || (carrier === 'tcp' && direction === 'outbound'))
+    .flatMap(({ reached_at, addresses = [] }) => reached_at ?? addresses[0] ?? []);
+  const addresses = [...new Set([...noticed.flatMap(({ address }) => address ?? []), ...dialled])].slice(
+    0,
+    pathsMax,
+  );
+  const findings = addresses.map(async (address) => {
+    const known = noticed.find((path) => path.address === address);
+    const label = peers.find(
+      (peer) => peer.reached_at === address || peer.addresses?.includes(address),
+    )?.label;
+    const path = `the path to ${label ? `${label} at ` : ''}${address}`;
+    if (known?.is_certain === true || (await dropsLongPackets(address)))
+      return [
+        advice('path', `${path} drops long packets: links over it need TCP with short ones`, pathAdvice),
+      ];
+    const guess = `${path} may drop long packets: a link over TCP fell silent, and came back at once with short ones`;
+    return known === undefined ? [] : [advice('path', guess, `if that happens again, ${pathAdvice}`)];
+  });
+  return (await Promise.all(findings)).flat();
+}
+
+/** Rejects for a name without an address. */
+type LookUp = (name: string) => Promise<readonly string[]>;
+
+/**
+ * Whether the host names that a node tells others to dial have an address.
+ * `addresses`: the IP addresses and names that this node advertises.
+ */
+export async function nameFindings(
+  addresses: readonly string[],
+  lookUp: LookUp = systemLookUp,
+): Promise<readonly Finding[]> {
+  const names = new Set(addresses.flatMap((address) => parseNamedAddress(address)?.name ?? []));
+  return await Promise.all([...names].map((name) => nameFinding(name, lookUp)));
+}
+
+async function nameFinding(name: string, lookUp: LookUp): Promise<Finding> {
+  try {
+    const found = await lookUp(name);
+    return good('names', `${name} is ${found.join(', ')}`);
+  } catch (error) {
+    const code = errorCode(error) || String(error);
+    const message = `this node advertises ${name}, and this machine finds no address of that name (${code})`;
+    return bad(
+      'names',
+      message,
+      'correct the name in DNS, or the option advertise, and restart the node',
+      'restart',
+    );
+  }
+}
+
+async function systemLookUp(name: string): Promise<readonly string[]> {
+  return [...new Set(await lookUpName(name, AbortSignal.timeout(lookUpMsMax)))];
 }

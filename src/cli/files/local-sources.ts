@@ -18,10 +18,9 @@ import {
 } from '../../deploy/rules.ts';
 import { guarded } from '../../protocol/index.ts';
 import { refusal } from '../exit.ts';
-import type { Output } from '../output.ts';
+import { type Output, progressOf } from '../output.ts';
 import { listedManifest } from './file-list.ts';
 import { type HashedSource, hashSource } from './hash-source.ts';
-import { progressOf } from './size-words.ts';
 
 export interface LocalSource {
   readonly app: string;

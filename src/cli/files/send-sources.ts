@@ -4,10 +4,9 @@ import { OperatorError } from '../../operator/index.ts';
 import { sizeText } from '../../protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
-import { safe, showWarnings } from '../output.ts';
+import { progressOf, safe, showWarnings } from '../output.ts';
 import type { HashedSource } from './hash-source.ts';
 import type { SignedSource } from './local-sources.ts';
-import { progressOf } from './size-words.ts';
 
 /** Returns the fields that the request of the publish gains. The leader judges whether it can do without the sources that are not here. */
 export async function uploadBeforePublish(

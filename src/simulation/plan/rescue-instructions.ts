@@ -1,4 +1,4 @@
-/** Actions of a plan around a lost or stolen leader: a new grove, joining it, and what a thief signs. */
+/** Actions of a plan around a lost hub, or a lost or stolen leader: a new grove, joining it, and what a thief signs. */
 import * as z from 'zod';
 import { foundingWork, type GroveSystem, joinInstead } from '../../../actors/index.ts';
 import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../protocol/index.ts';
@@ -82,4 +82,36 @@ function signUnknown(world: World, node: SimulatedNode): void {
     ...{ receivedAt: formatTimestamp(nowMs), revokesUs: false, replacesSameSeq: false },
   });
   node.start();
+}
+
+/** Actions of a plan with which another machine takes the place of a hub. */
+export const hubSteps = [
+  /** Both processes die, and each machine gets the address of the other. */
+  ofNode('swap-addresses', { with: node }, (node, fields, world) => {
+    const other = world.nodes[fields.with];
+    if (other === undefined) return;
+    node.crash();
+    other.crash();
+    [node.address, other.address] = [other.address, node.address];
+  }),
+  /** The node, which is invited, joins by the leader's dial, as after `grove invite --at`. */
+  ofNode('join-dialled', {}, (node, _fields, world) => joinDialled(node, world)),
+];
+
+function joinDialled(node: SimulatedNode, world: World): void {
+  const { leader, groveId } = world;
+  const requestId = `${node.name}.join-dialled.${world.random.uint32()}`;
+  const towards = ({ address, fingerprint }: typeof node) => ({
+    requestId,
+    actor,
+    targets: [{ address, fingerprint }],
+  });
+  node.process?.system.ask(
+    { type: 'join', ...towards(leader), pin: pinOf(leader.signer, groveId), leaderDials: true },
+    node.answered(requestId, 'join-dialled'),
+  );
+  leader.process?.system.ask(
+    { type: 'addresses.learn', ...towards(node) },
+    leader.answered(requestId, 'join-dialled'),
+  );
 }
