@@ -23,31 +23,29 @@ export const localApps: readonly Scenario[] = [
     about:
       'Apps follow a param through publishes, restarts and its end, while another param of theirs is their operator’s.',
     nodes: 6,
-    write: (random, nodes) => ({
-      plan: [
-        ...boundApps(nodes),
-        ...followers(nodes).flatMap((node): Action[] => {
-          const from = random.between(10 * second, 50 * second);
-          const how = random.chance(0.5) ? 'stop' : 'crash';
-          return [
-            ...at(random.between(10 * second, minute), {
-              do: 'set-app',
-              node,
-              app,
-              param: 'motto',
-              value: 'ours',
-            }),
-            ...outage(node, from, from + random.between(second, 20 * second), how),
-          ];
-        }),
-        ...publishes(10 * second, 6, 4 * second),
-        ...at(36 * second, { do: 'unset', name: 'greeting' }),
-        ...publishes(45 * second, 5, 4 * second, 'again'),
-        ...at(70 * second, { do: 'unmap', node: 1, app, param: 'greeting' }),
-        ...at(71 * second, { do: 'set-app', node: 1, app, param: 'greeting', value: 'ours' }),
-        ...publishes(75 * second, 1, second, 'the last'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...boundApps(nodes),
+      ...followers(nodes).flatMap((node): Action[] => {
+        const from = random.between(10 * second, 50 * second);
+        const how = random.chance(0.5) ? 'stop' : 'crash';
+        return [
+          ...at(random.between(10 * second, minute), {
+            do: 'set-app',
+            node,
+            app,
+            param: 'motto',
+            value: 'ours',
+          }),
+          ...outage(node, from, from + random.between(second, 20 * second), how),
+        ];
+      }),
+      ...publishes(10 * second, 6, 4 * second),
+      ...at(36 * second, { do: 'unset', name: 'greeting' }),
+      ...publishes(45 * second, 5, 4 * second, 'again'),
+      ...at(70 * second, { do: 'unmap', node: 1, app, param: 'greeting' }),
+      ...at(71 * second, { do: 'set-app', node: 1, app, param: 'greeting', value: 'ours' }),
+      ...publishes(75 * second, 1, second, 'the last'),
+    ],
   },
   {
     name: 'apps-map-too-early',
@@ -57,51 +55,45 @@ export const localApps: readonly Scenario[] = [
     write: (random, nodes) => {
       const hail = (node: number) => ({ do: 'map', node, app, param: 'greeting', to: 'hail' }) as const;
       const cutOff = 1 + random.below(nodes - 1);
-      return {
-        plan: [
-          ...followers(nodes).flatMap((node) => [
-            ...at(0, { do: 'create-app', node, app, params: ['greeting'] }),
-            ...at(second, hail(node)),
-          ]),
-          ...at(2 * second, { do: 'partition', parts: [[cutOff]] }),
-          ...at(5 * second, { do: 'publish', name: 'hail', value: 'the first' }),
-          ...followers(nodes).flatMap((node) => at(10 * second, hail(node))),
-          ...at(20 * second, { do: 'publish', name: 'hail', value: 'the second' }),
-          ...at(minute, { do: 'mend' }),
-          ...at(2 * minute, hail(cutOff)),
-          ...at(3 * minute, { do: 'publish', name: 'hail', value: 'the last' }),
-        ],
-      };
+      return [
+        ...followers(nodes).flatMap((node) => [
+          ...at(0, { do: 'create-app', node, app, params: ['greeting'] }),
+          ...at(second, hail(node)),
+        ]),
+        ...at(2 * second, { do: 'partition', parts: [[cutOff]] }),
+        ...at(5 * second, { do: 'publish', name: 'hail', value: 'the first' }),
+        ...followers(nodes).flatMap((node) => at(10 * second, hail(node))),
+        ...at(20 * second, { do: 'publish', name: 'hail', value: 'the second' }),
+        ...at(minute, { do: 'mend' }),
+        ...at(2 * minute, hail(cutOff)),
+        ...at(3 * minute, { do: 'publish', name: 'hail', value: 'the last' }),
+      ];
     },
   },
   {
     name: 'apps-slow-command',
     about: 'Five publishes come while the command of an app still runs for the first of them.',
     nodes: 4,
-    write: (random, nodes) => ({
-      plan: [
-        ...boundApps(nodes),
-        ...followers(nodes).flatMap((node) => at(9 * second, { do: 'commands', node, app, ms: 5 * second })),
-        ...publishes(15 * second, 5, random.pick([10, 200, 600])),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...boundApps(nodes),
+      ...followers(nodes).flatMap((node) => at(9 * second, { do: 'commands', node, app, ms: 5 * second })),
+      ...publishes(15 * second, 5, random.pick([10, 200, 600])),
+    ],
   },
   {
     name: 'apps-failing-command',
     about: 'Commands of apps fail a few times or hang, while publishes go on that are the affair of others.',
     nodes: 6,
-    write: (random, nodes) => ({
-      plan: [
-        ...boundApps(nodes),
-        ...followers(nodes).flatMap((node) => {
-          const how = random.chance(0.3) ? { hangs: true } : { ms: 500, fails: 1 + random.below(7) };
-          return at(9 * second, { do: 'commands', node, app, ...how });
-        }),
-        ...publishes(10 * second, 1, second, 'the one that fails'),
-        ...publishes(12 * second, 20, 3 * second).map((one) => ({ ...one, name: 'other' })),
-        ...publishes(80 * second, 1, second, 'the last'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...boundApps(nodes),
+      ...followers(nodes).flatMap((node) => {
+        const how = random.chance(0.3) ? { hangs: true } : { ms: 500, fails: 1 + random.below(7) };
+        return at(9 * second, { do: 'commands', node, app, ...how });
+      }),
+      ...publishes(10 * second, 1, second, 'the one that fails'),
+      ...publishes(12 * second, 20, 3 * second).map((one) => ({ ...one, name: 'other' })),
+      ...publishes(80 * second, 1, second, 'the last'),
+    ],
   },
   {
     name: 'apps-member-away',
@@ -146,19 +138,17 @@ export const localApps: readonly Scenario[] = [
           at(time, { do: 'crash-in-change', node, app, after, power: node % 2 === 0 }),
         );
       const endMs = 10 * second + rounds.length * roundMs;
-      return {
-        plan: [
-          ...publishes(0, 1, second, 'the first'),
-          ...followers(nodes).flatMap((node) => boundApp(node, { confirms: true })),
-          ...rounds.flatMap(({ value, after }, round) => [
-            ...dying(10 * second + round * roundMs, after),
-            ...at(10 * second + round * roundMs, { do: 'publish', value }),
-          ]),
-          // No change has this many steps, so nobody dies any more.
-          ...dying(endMs, 1_000),
-          ...publishes(endMs, 1, second, 'the last'),
-        ],
-      };
+      return [
+        ...publishes(0, 1, second, 'the first'),
+        ...followers(nodes).flatMap((node) => boundApp(node, { confirms: true })),
+        ...rounds.flatMap(({ value, after }, round) => [
+          ...dying(10 * second + round * roundMs, after),
+          ...at(10 * second + round * roundMs, { do: 'publish', value }),
+        ]),
+        // No change has this many steps, so nobody dies any more.
+        ...dying(endMs, 1_000),
+        ...publishes(endMs, 1, second, 'the last'),
+      ];
     },
   },
 ];

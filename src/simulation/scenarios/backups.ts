@@ -19,13 +19,11 @@ export const restoredMeetsPeers: Scenario = {
   about: 'A leader restored from a backup hears of what it signed later before it publishes again.',
   nodes: 7,
   nodesMin: 3,
-  write: (random) => ({
-    plan: [
-      ...lostNumbers(random),
-      ...at(25 * second, { do: 'start', node: 0 }),
-      ...publishes(25 * second, 3, random.pick([1, 500, 10_000]), 'after'),
-    ],
-  }),
+  write: (random) => [
+    ...lostNumbers(random),
+    ...at(25 * second, { do: 'start', node: 0 }),
+    ...publishes(25 * second, 3, random.pick([1, 500, 10_000]), 'after'),
+  ],
 };
 
 /** It cannot know better, and signs numbers a second time. */
@@ -36,15 +34,13 @@ export const restoredAlone: Scenario = {
   nodesMin: 3,
   write: (random, nodes) => {
     const company = random.chance(0.5) ? [] : [nodes - 1];
-    return {
-      plan: [
-        ...lostNumbers(random),
-        ...at(21 * second, { do: 'partition', parts: [[0, ...company]] }),
-        ...at(22 * second, { do: 'start', node: 0 }),
-        ...publishes(23 * second, 1 + random.below(5), second, 'again'),
-        ...at(2 * minute, { do: 'mend' }),
-        ...publishes(3 * minute, 2, 5 * second, 'together'),
-      ],
-    };
+    return [
+      ...lostNumbers(random),
+      ...at(21 * second, { do: 'partition', parts: [[0, ...company]] }),
+      ...at(22 * second, { do: 'start', node: 0 }),
+      ...publishes(23 * second, 1 + random.below(5), second, 'again'),
+      ...at(2 * minute, { do: 'mend' }),
+      ...publishes(3 * minute, 2, 5 * second, 'together'),
+    ];
   },
 };

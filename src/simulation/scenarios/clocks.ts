@@ -16,13 +16,11 @@ export const wrongClocks: readonly Scenario[] = [
       const set = (node: number): Action[] => at(0, { do: 'clock', node, skewMs: skew() });
       const later = (node: number): Action[] =>
         random.chance(0.3) ? at(random.between(second, minute), { do: 'clock', node, skewMs: skew() }) : [];
-      return {
-        plan: [
-          ...everybody(nodes).flatMap(set),
-          ...everybody(nodes).flatMap(later),
-          ...publishes(second, 10, 6 * second),
-        ],
-      };
+      return [
+        ...everybody(nodes).flatMap(set),
+        ...everybody(nodes).flatMap(later),
+        ...publishes(second, 10, 6 * second),
+      ];
     },
   },
   {
@@ -30,22 +28,18 @@ export const wrongClocks: readonly Scenario[] = [
     about:
       'The leader’s clock is ten minutes fast for three minutes of publishing; a member restarts meanwhile.',
     nodes: 7,
-    write: (random, nodes) => ({
-      plan: [
-        ...at(0, { do: 'clock', node: 0, skewMs }),
-        ...publishes(second, 4, 40 * second, 'from the future'),
-        ...outage(nodes - 1, minute, minute + 5 * second),
-        ...(random.chance(0.5) ? at(3 * minute, { do: 'clock', node: 0, skewMs: 0 }) : []),
-        ...publishes(3 * minute + second, 1, second, 'the last one'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...at(0, { do: 'clock', node: 0, skewMs }),
+      ...publishes(second, 4, 40 * second, 'from the future'),
+      ...outage(nodes - 1, minute, minute + 5 * second),
+      ...(random.chance(0.5) ? at(3 * minute, { do: 'clock', node: 0, skewMs: 0 }) : []),
+      ...publishes(3 * minute + second, 1, second, 'the last one'),
+    ],
   },
   {
     name: 'leader-clock-behind',
     about: 'The leader’s clock is ten minutes slow: what it publishes looks old, and is taken.',
     nodes: 7,
-    write: () => ({
-      plan: [...at(0, { do: 'clock', node: 0, skewMs: -skewMs }), ...publishes(second, 4, 10 * second)],
-    }),
+    write: () => [...at(0, { do: 'clock', node: 0, skewMs: -skewMs }), ...publishes(second, 4, 10 * second)],
   },
 ];

@@ -38,8 +38,8 @@ export const crashes: readonly Scenario[] = [
     about:
       'The leader dies while it signs, before and after it stores, and after some lines, and starts again each time.',
     nodes: 7,
-    write: (random, nodes) => ({
-      plan: deathsFrom('signing', random, nodes).flatMap((death, index): Action[] => {
+    write: (random, nodes) =>
+      deathsFrom('signing', random, nodes).flatMap((death, index): Action[] => {
         const from = index * gapMs;
         return [
           ...at(from, { do: 'crash', node: 0, ...death }, { do: 'publish', value: `death ${index}` }),
@@ -47,15 +47,14 @@ export const crashes: readonly Scenario[] = [
           ...at(from + 15 * second, { do: 'publish', value: `after death ${index}` }),
         ];
       }),
-    }),
   },
   {
     name: 'crash-followers-at-every-step',
     about:
       'Followers die while they verify, before and after they store, and after some lines of passing it on.',
     nodes: 9,
-    write: (random, nodes) => ({
-      plan: deathsFrom('verifying', random, nodes).flatMap((death, index): Action[] => {
+    write: (random, nodes) =>
+      deathsFrom('verifying', random, nodes).flatMap((death, index): Action[] => {
         const from = index * 15 * second;
         const dying = random.sample(followers(nodes), Math.ceil(nodes / 3));
         return [
@@ -64,38 +63,35 @@ export const crashes: readonly Scenario[] = [
           ...dying.flatMap((node) => at(from + random.between(second, 10 * second), { do: 'start', node })),
         ];
       }),
-    }),
   },
   {
     name: 'crash-apps-at-every-step',
     about:
       'Members die before and after they store what their apps take, while a command runs, and before and after they store how it ended.',
     nodes: 6,
-    write: (random, nodes) => ({
-      plan: [
-        ...publishes(0, 1, second, 'the first'),
-        ...followers(nodes).flatMap((node) => [
-          ...boundApp(node),
-          ...at(9 * second, { do: 'commands', node, app: 'web', ms: random.between(second, 15 * second) }),
-        ]),
-        // The last crash is not followed by a publish, so the interrupted work itself has to finish.
-        ...random.sample(appDeaths, appDeaths.length).flatMap((death, index): Action[] => {
-          const from = 10 * second + index * 40 * second;
-          const dying = random.sample(followers(nodes), Math.ceil(nodes / 2));
-          const { laterMs = 0, ...point } = { laterMs: 0, ...death };
-          // While the node is down, the leader publishes a new value or the previous one again.
-          const meanwhile = random.pick(['meanwhile', `death ${Math.max(0, index - 1)}`]);
-          const isLast = index === appDeaths.length - 1;
-          return [
-            ...at(from + laterMs, ...dying.map((node) => ({ do: 'crash' as const, node, ...point }))),
-            ...publishes(from, 1, second, `death ${index}`),
-            ...publishes(from + 10 * second, isLast ? 0 : 1, second, meanwhile),
-            ...dying.flatMap((node) =>
-              at(from + random.between(4 * second, 20 * second), { do: 'start', node }),
-            ),
-          ];
-        }),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...publishes(0, 1, second, 'the first'),
+      ...followers(nodes).flatMap((node) => [
+        ...boundApp(node),
+        ...at(9 * second, { do: 'commands', node, app: 'web', ms: random.between(second, 15 * second) }),
+      ]),
+      // The last crash is not followed by a publish, so the interrupted work itself has to finish.
+      ...random.sample(appDeaths, appDeaths.length).flatMap((death, index): Action[] => {
+        const from = 10 * second + index * 40 * second;
+        const dying = random.sample(followers(nodes), Math.ceil(nodes / 2));
+        const { laterMs = 0, ...point } = { laterMs: 0, ...death };
+        // While the node is down, the leader publishes a new value or the previous one again.
+        const meanwhile = random.pick(['meanwhile', `death ${Math.max(0, index - 1)}`]);
+        const isLast = index === appDeaths.length - 1;
+        return [
+          ...at(from + laterMs, ...dying.map((node) => ({ do: 'crash' as const, node, ...point }))),
+          ...publishes(from, 1, second, `death ${index}`),
+          ...publishes(from + 10 * second, isLast ? 0 : 1, second, meanwhile),
+          ...dying.flatMap((node) =>
+            at(from + random.between(4 * second, 20 * second), { do: 'start', node }),
+          ),
+        ];
+      }),
+    ],
   },
 ];

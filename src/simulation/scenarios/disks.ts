@@ -9,21 +9,19 @@ export const fullDisks: Scenario = {
   nodes: 9,
   write: (random, nodes) => {
     const full = random.sample(everybody(nodes), Math.ceil(nodes / 2));
-    return {
-      plan: [
-        ...publishes(0, 12, 5 * second),
-        ...full.flatMap((node): Action[] => {
-          const from = random.between(0, 20 * second);
-          const restarts = random.chance(0.3) ? outage(node, from + 5 * second, from + 8 * second) : [];
-          return [
-            ...at(from, { do: 'full-disk', node, full: true }),
-            ...restarts,
-            ...at(from + random.between(10 * second, 40 * second), { do: 'full-disk', node, full: false }),
-          ];
-        }),
-        ...at(2 * minute, { do: 'publish', value: 'the last one' }),
-      ],
-    };
+    return [
+      ...publishes(0, 12, 5 * second),
+      ...full.flatMap((node): Action[] => {
+        const from = random.between(0, 20 * second);
+        const restarts = random.chance(0.3) ? outage(node, from + 5 * second, from + 8 * second) : [];
+        return [
+          ...at(from, { do: 'full-disk', node, full: true }),
+          ...restarts,
+          ...at(from + random.between(10 * second, 40 * second), { do: 'full-disk', node, full: false }),
+        ];
+      }),
+      ...at(2 * minute, { do: 'publish', value: 'the last one' }),
+    ];
   },
 };
 
@@ -32,12 +30,10 @@ export const slowDisks: Scenario = {
   about:
     'Each disk takes another time for a commit, up to three seconds, while the leader publishes every second.',
   nodes: 9,
-  write: (random, nodes) => ({
-    plan: [
-      ...everybody(nodes).flatMap((node) =>
-        at(0, { do: 'slow-disk', node, commitMs: random.pick([0, 20, 400, 3_000]) }),
-      ),
-      ...publishes(second, 15, second),
-    ],
-  }),
+  write: (random, nodes) => [
+    ...everybody(nodes).flatMap((node) =>
+      at(0, { do: 'slow-disk', node, commitMs: random.pick([0, 20, 400, 3_000]) }),
+    ),
+    ...publishes(second, 15, second),
+  ],
 };

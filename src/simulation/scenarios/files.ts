@@ -38,17 +38,15 @@ export const travellingFiles: readonly Scenario[] = [
     about: 'In a mesh, the only member with the app is three links from the leader.',
     nodes: 8,
     nodesMin: 5,
-    write: (_random, nodes) => ({
-      plan: [
-        ...at(
-          0,
-          { do: 'cut-one-way', from: [0], to: sitesOf(nodes) },
-          { do: 'cut-one-way', from: [1, 2], to: [nodes - 1] },
-        ),
-        ...assignEdition(90 * second, 1, [nodes - 1]),
-        ...each(150 * second, 'expect-files', [nodes - 1]),
-      ],
-    }),
+    write: (_random, nodes) => [
+      ...at(
+        0,
+        { do: 'cut-one-way', from: [0], to: sitesOf(nodes) },
+        { do: 'cut-one-way', from: [1, 2], to: [nodes - 1] },
+      ),
+      ...assignEdition(90 * second, 1, [nodes - 1]),
+      ...each(150 * second, 'expect-files', [nodes - 1]),
+    ],
   },
   {
     name: 'files-two-hubs',

@@ -66,7 +66,7 @@ export const referenceFleet: Scenario = {
       { do: 'start', node: absent },
       { do: 'settings', set: [{ name: 'site-name', on: absent, value: 'moved.example.org' }] },
     ];
-    return { plan: instructions.flatMap((instruction, index) => at((index + 1) * 2 * everyMs, instruction)) };
+    return instructions.flatMap((instruction, index) => at((index + 1) * 2 * everyMs, instruction));
   },
 };
 

@@ -29,92 +29,82 @@ export const leaderChanges: readonly Scenario[] = [
     about: 'The leader dies, a standby takes over and publishes; the old leader comes back and follows.',
     nodes: 6,
     nodesMin: 4,
-    write: (random) => ({
-      plan: [
-        ...standbys,
-        ...publishes(3 * second, 2, second, 'old'),
-        ...at(8 * second, { do: 'crash', node: 0 }),
-        ...at(10 * second + random.below(5_000), { do: 'take-over', node: random.pick([1, 2]) }),
-        ...publishes(20 * second, 3, 2 * second, 'new'),
-      ],
-    }),
+    write: (random) => [
+      ...standbys,
+      ...publishes(3 * second, 2, second, 'old'),
+      ...at(8 * second, { do: 'crash', node: 0 }),
+      ...at(10 * second + random.below(5_000), { do: 'take-over', node: random.pick([1, 2]) }),
+      ...publishes(20 * second, 3, 2 * second, 'new'),
+    ],
   },
   {
     name: 'leader-both-sides',
     about: 'In a partition the leader goes on, on the small side, and a standby takes over on the other one.',
     nodes: 7,
     nodesMin: 4,
-    write: (random, nodes) => ({
-      plan: [
-        ...standbys,
-        ...at(5 * second, { do: 'partition', parts: split(random, nodes, [], [1, 2]) }),
-        ...publishesOf(0, 6 * second, random.below(12), 'small side'),
-        ...at(10 * second, { do: 'take-over', node: 1 }),
-        ...publishesOf(1, 12 * second, random.below(6), 'large side'),
-        ...(random.chance(0.5) ? at(2 * minute, { do: 'mend' }) : []),
-        ...publishes(3 * minute, 2, second, 'together'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...standbys,
+      ...at(5 * second, { do: 'partition', parts: split(random, nodes, [], [1, 2]) }),
+      ...publishesOf(0, 6 * second, random.below(12), 'small side'),
+      ...at(10 * second, { do: 'take-over', node: 1 }),
+      ...publishesOf(1, 12 * second, random.below(6), 'large side'),
+      ...(random.chance(0.5) ? at(2 * minute, { do: 'mend' }) : []),
+      ...publishes(3 * minute, 2, second, 'together'),
+    ],
   },
   {
     name: 'standbys-at-once',
     about: 'Two standbys take over at the same time, reachable to each other or not.',
     nodes: 6,
     nodesMin: 4,
-    write: (random, nodes) => ({
-      plan: [
-        ...standbys,
-        ...at(5 * second, { do: 'crash', node: 0 }),
-        ...(random.chance(0.5)
-          ? at(6 * second, { do: 'partition', parts: split(random, nodes, [1], [2]) })
-          : []),
-        ...at(8 * second, { do: 'take-over', node: 1 }),
-        ...at(8 * second + random.below(2) * random.below(300), { do: 'take-over', node: 2 }),
-        ...publishesOf(1, 9 * second, random.below(4), 'first'),
-        ...publishesOf(2, 9 * second, random.below(8), 'second'),
-        ...publishes(3 * minute, 2, second, 'together'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...standbys,
+      ...at(5 * second, { do: 'crash', node: 0 }),
+      ...(random.chance(0.5)
+        ? at(6 * second, { do: 'partition', parts: split(random, nodes, [1], [2]) })
+        : []),
+      ...at(8 * second, { do: 'take-over', node: 1 }),
+      ...at(8 * second + random.below(2) * random.below(300), { do: 'take-over', node: 2 }),
+      ...publishesOf(1, 9 * second, random.below(4), 'first'),
+      ...publishesOf(2, 9 * second, random.below(8), 'second'),
+      ...publishes(3 * minute, 2, second, 'together'),
+    ],
   },
   {
     name: 'grant-taken-back',
     about: 'A standby takes over with a grant that was taken back, and given again, while it heard nothing.',
     nodes: 6,
     nodesMin: 4,
-    write: (random, nodes) => ({
-      plan: [
-        ...standbys,
-        ...at(5 * second, { do: 'partition', parts: split(random, nodes, [2], [1]) }),
-        ...at(6 * second, { do: 'standby', node: 1, off: true }),
-        ...(random.chance(0.5) ? at(7 * second, { do: 'standby', node: 1 }) : []),
-        ...at(8 * second, { do: 'take-over', node: 1 }),
-        ...publishesOf(1, 9 * second, random.below(6), 'with the old grant'),
-        ...publishesOf(0, 9 * second, random.below(4), 'leader'),
-        ...at(minute, { do: 'mend' }),
-        ...publishes(2 * minute, 2, second, 'together'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...standbys,
+      ...at(5 * second, { do: 'partition', parts: split(random, nodes, [2], [1]) }),
+      ...at(6 * second, { do: 'standby', node: 1, off: true }),
+      ...(random.chance(0.5) ? at(7 * second, { do: 'standby', node: 1 }) : []),
+      ...at(8 * second, { do: 'take-over', node: 1 }),
+      ...publishesOf(1, 9 * second, random.below(6), 'with the old grant'),
+      ...publishesOf(0, 9 * second, random.below(4), 'leader'),
+      ...at(minute, { do: 'mend' }),
+      ...publishes(2 * minute, 2, second, 'together'),
+    ],
   },
   {
     name: 'recoveries-at-once',
     about: 'The recovery key is used on two nodes at once, while the old leader goes on.',
     nodes: 6,
     nodesMin: 4,
-    write: (random, nodes) => ({
-      plan: [
-        ...standbys,
-        ...(random.chance(0.7)
-          ? at(5 * second, { do: 'partition', parts: split(random, nodes, [3], [2]) })
-          : []),
-        ...at(8 * second, { do: 'take-over', node: 3, recovery: true }),
-        ...at(8 * second + random.below(500), { do: 'take-over', node: 2, recovery: true }),
-        ...publishesOf(0, 9 * second, random.below(4), 'old'),
-        ...publishesOf(3, 9 * second, random.below(4), 'third'),
-        ...publishesOf(2, 9 * second, random.below(4), 'second'),
-        ...at(minute, { do: 'take-over', node: 0 }),
-        ...publishes(3 * minute, 2, second, 'together'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...standbys,
+      ...(random.chance(0.7)
+        ? at(5 * second, { do: 'partition', parts: split(random, nodes, [3], [2]) })
+        : []),
+      ...at(8 * second, { do: 'take-over', node: 3, recovery: true }),
+      ...at(8 * second + random.below(500), { do: 'take-over', node: 2, recovery: true }),
+      ...publishesOf(0, 9 * second, random.below(4), 'old'),
+      ...publishesOf(3, 9 * second, random.below(4), 'third'),
+      ...publishesOf(2, 9 * second, random.below(4), 'second'),
+      ...at(minute, { do: 'take-over', node: 0 }),
+      ...publishes(3 * minute, 2, second, 'together'),
+    ],
   },
   {
     name: 'away-for-three-terms',
@@ -122,24 +112,22 @@ export const leaderChanges: readonly Scenario[] = [
       'A member is off while the grove is handed on three times, and the first leader is restored from a backup of before.',
     nodes: 6,
     nodesMin: 5,
-    write: (random) => ({
-      plan: [
-        ...standbys,
-        ...at(4 * second, { do: 'backup', node: 0 }, { do: 'crash', node: 4 }),
-        ...at(5 * second, { do: 'hand-over', node: 1 }),
-        ...publishes(15 * second, 2, second, 'second term'),
-        ...at(20 * second, { do: 'hand-over', node: 2 }),
-        ...publishes(30 * second, 2, second, 'third term'),
-        ...at(35 * second, { do: 'hand-over', node: 3 }),
-        ...publishes(45 * second, 2, second, 'fourth term'),
-        ...(random.chance(0.5)
-          ? at(50 * second, { do: 'crash', node: 0 }, { do: 'restore', node: 0 }, { do: 'start', node: 0 })
-          : []),
-        ...publishesOf(0, 51 * second, 3, 'from the backup'),
-        ...at(minute, { do: 'start', node: 4 }),
-        ...publishes(2 * minute, 2, second, 'together'),
-      ],
-    }),
+    write: (random) => [
+      ...standbys,
+      ...at(4 * second, { do: 'backup', node: 0 }, { do: 'crash', node: 4 }),
+      ...at(5 * second, { do: 'hand-over', node: 1 }),
+      ...publishes(15 * second, 2, second, 'second term'),
+      ...at(20 * second, { do: 'hand-over', node: 2 }),
+      ...publishes(30 * second, 2, second, 'third term'),
+      ...at(35 * second, { do: 'hand-over', node: 3 }),
+      ...publishes(45 * second, 2, second, 'fourth term'),
+      ...(random.chance(0.5)
+        ? at(50 * second, { do: 'crash', node: 0 }, { do: 'restore', node: 0 }, { do: 'start', node: 0 })
+        : []),
+      ...publishesOf(0, 51 * second, 3, 'from the backup'),
+      ...at(minute, { do: 'start', node: 4 }),
+      ...publishes(2 * minute, 2, second, 'together'),
+    ],
   },
   {
     name: 'two-hand-overs',
@@ -147,22 +135,20 @@ export const leaderChanges: readonly Scenario[] = [
       'The grove is handed to a member that is off, and then to another one. The first member starts behind a cut line.',
     nodes: 6,
     nodesMin: 4,
-    write: (random, nodes) => ({
-      plan: [
-        ...at(0, { do: 'crash', node: 1 }),
-        ...at(second, { do: 'hand-over', node: 1 }),
-        // Node 3 keeps the first hand-over for node 1.
-        ...at(5 * second, { do: 'partition', parts: split(random, nodes, [2], [1, 3]) }),
-        ...at(6 * second, { do: 'hand-over', node: 1 }),
-        ...at(7 * second, { do: 'standby', node: 2 }),
-        ...at(8 * second, { do: 'hand-over', node: 2 }),
-        ...publishesOf(2, 45 * second, 2, 'second'),
-        ...at(50 * second, { do: 'start', node: 1 }),
-        ...publishesOf(1, 90 * second, 2, 'first'),
-        ...at(2 * minute, { do: 'mend' }),
-        ...publishes(3 * minute, 2, second, 'together'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...at(0, { do: 'crash', node: 1 }),
+      ...at(second, { do: 'hand-over', node: 1 }),
+      // Node 3 keeps the first hand-over for node 1.
+      ...at(5 * second, { do: 'partition', parts: split(random, nodes, [2], [1, 3]) }),
+      ...at(6 * second, { do: 'hand-over', node: 1 }),
+      ...at(7 * second, { do: 'standby', node: 2 }),
+      ...at(8 * second, { do: 'hand-over', node: 2 }),
+      ...publishesOf(2, 45 * second, 2, 'second'),
+      ...at(50 * second, { do: 'start', node: 1 }),
+      ...publishesOf(1, 90 * second, 2, 'first'),
+      ...at(2 * minute, { do: 'mend' }),
+      ...publishes(3 * minute, 2, second, 'together'),
+    ],
   },
   {
     name: 'former-leader-again',
@@ -192,16 +178,14 @@ export const leaderChanges: readonly Scenario[] = [
     name: 'grove-of-two',
     about: 'Of two members one takes over, and the leader returns.',
     nodes: 2,
-    write: (random) => ({
-      plan: [
-        ...at(0, { do: 'standby', node: 1 }),
-        ...at(5 * second, { do: 'crash', node: 0 }),
-        ...at(6 * second, { do: 'take-over', node: 1 }),
-        ...publishesOf(1, 7 * second, random.below(3), 'alone'),
-        ...at(20 * second, { do: 'start', node: 0 }),
-        ...publishes(minute, 2, second, 'together'),
-      ],
-    }),
+    write: (random) => [
+      ...at(0, { do: 'standby', node: 1 }),
+      ...at(5 * second, { do: 'crash', node: 0 }),
+      ...at(6 * second, { do: 'take-over', node: 1 }),
+      ...publishesOf(1, 7 * second, random.below(3), 'alone'),
+      ...at(20 * second, { do: 'start', node: 0 }),
+      ...publishes(minute, 2, second, 'together'),
+    ],
   },
   /** Whoever has the leader's key and a copy of its disk does as it likes; the recovery key ends it. */
   {

@@ -31,15 +31,13 @@ export const liars: readonly Scenario[] = memberLies.map((how) => ({
   nodesMin: 4,
   write: (random, nodes) => {
     const lying = random.sample(followers(nodes), Math.max(1, Math.floor(nodes / nodesForEach)));
-    return {
-      plan: [
-        ...publishes(0, 3, second),
-        ...at(3 * second, ...lying.map((node) => ({ do: 'lie' as const, node, how }))),
-        ...publishes(5 * second, 12, 5 * second),
-        // Broken links make every node forget which links were eager.
-        ...at(30 * second, { do: 'break-links', share: 0.5 }),
-      ],
-    };
+    return [
+      ...publishes(0, 3, second),
+      ...at(3 * second, ...lying.map((node) => ({ do: 'lie' as const, node, how }))),
+      ...publishes(5 * second, 12, 5 * second),
+      // Broken links make every node forget which links were eager.
+      ...at(30 * second, { do: 'break-links', share: 0.5 }),
+    ];
   },
 }));
 
@@ -48,10 +46,8 @@ export const forkingLeader: Scenario = {
   about: `The leader's key is used by somebody who makes it ${words.fork}.`,
   nodes: 10,
   nodesMin: 3,
-  write: (random) => ({
-    plan: [
-      ...at(0, { do: 'lie', node: 0, how: 'fork' }),
-      ...publishes(second, 10, random.pick([200, 3_000])),
-    ],
-  }),
+  write: (random) => [
+    ...at(0, { do: 'lie', node: 0, how: 'fork' }),
+    ...publishes(second, 10, random.pick([200, 3_000])),
+  ],
 };

@@ -56,7 +56,7 @@ export const modelledMachines: Scenario = {
       for (let count = random.below(3); count > 0; count -= 1)
         plan.push(...someFault(random, node, random.chance(0.7) ? from : endAt));
     }
-    return { plan };
+    return plan;
   },
 };
 
@@ -76,7 +76,7 @@ export const laterValues: Scenario = {
       shop = { ...shop, [name]: `later-${round}` };
       plan.push(...at(from, publishing(shop)), ...(random.chance(0.4) ? someFault(random, node, from) : []));
     }
-    return { plan: [...plan, ...at((rounds + 1.5) * roundMs, { do: 'publish', value: 'the end' })] };
+    return [...plan, ...at((rounds + 1.5) * roundMs, { do: 'publish', value: 'the end' })];
   },
 };
 

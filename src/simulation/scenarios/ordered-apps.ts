@@ -40,7 +40,7 @@ export const orderedApps: Scenario = {
       );
     }
     plan.push(...at((rounds + 2) * roundMs, { do: 'publish', name: 'greeting', value: 'last' }));
-    return { plan };
+    return plan;
   },
 };
 
@@ -64,6 +64,6 @@ export const orderedReleases: Scenario = {
         plan.push(...at(time + second + index * 100, { do: 'settings', set }));
       }
     }
-    return { plan };
+    return plan;
   },
 };

@@ -50,7 +50,7 @@ const cuts: readonly Cut[] = [
 export const singleCuts: readonly Scenario[] = cuts.map(({ cut, nodes = 10, ...named }) => ({
   ...named,
   nodes,
-  write: (random, count) => ({ plan: during(cut(random, count), random) }),
+  write: (random, count) => during(cut(random, count), random),
 }));
 
 /** Publishes while the cut lasts, which the other side misses, and one after the network is whole again. */
@@ -80,7 +80,7 @@ export const partitionFlapping: Scenario = {
       plan.push(...at(time, { do: 'mend' }));
       time += random.pick([200, 3 * second, 20 * second]);
     }
-    return { plan: [...plan, ...at(time, { do: 'publish', value: 'the last one' })] };
+    return [...plan, ...at(time, { do: 'publish', value: 'the last one' })];
   },
 };
 

@@ -14,7 +14,8 @@ interface ScenarioOptions extends Omit<PlayOptions, 'plan' | 'nodes'> {
 /** The scenario's choices for this seed and size. */
 export function scriptOf(scenario: Scenario, seed: number, nodes: number = scenario.nodes): Script {
   const count = Math.max(nodes, scenario.nodesMin ?? nodesMinDefault);
-  return scenario.write(new SeededRandom(seed, `scenario ${scenario.name}`), count);
+  const written = scenario.write(new SeededRandom(seed, `scenario ${scenario.name}`), count);
+  return 'plan' in written ? written : { plan: written };
 }
 
 /** Removes the expected violations from the result, and adds one for each expected violation that did not occur. */

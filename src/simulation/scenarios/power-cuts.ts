@@ -20,24 +20,22 @@ export const powerCuts: readonly Scenario[] = [
     about:
       'All nodes lose power at one moment, just after a publish, and start again at moments of their own.',
     nodes: 12,
-    write: (random, nodes) => ({
-      plan: [
-        ...publishes(0, 3, 2 * second),
-        ...at(4 * second + random.between(0, 200), { do: 'power-cut', nodes: everybody(nodes) }),
-        ...everybody(nodes).flatMap((node) =>
-          at(10 * second + random.between(0, minute), { do: 'start', node }),
-        ),
-        ...publishes(2 * minute, 2, 5 * second, 'after'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...publishes(0, 3, 2 * second),
+      ...at(4 * second + random.between(0, 200), { do: 'power-cut', nodes: everybody(nodes) }),
+      ...everybody(nodes).flatMap((node) =>
+        at(10 * second + random.between(0, minute), { do: 'start', node }),
+      ),
+      ...publishes(2 * minute, 2, 5 * second, 'after'),
+    ],
   },
   {
     name: 'power-cut-leader',
     about:
       'The leader and half of the members lose power at once while it publishes, three times, and it goes on publishing as soon as it is back.',
     nodes: 9,
-    write: (random, nodes) => ({
-      plan: [0, 1, 2].flatMap((round) => {
+    write: (random, nodes) =>
+      [0, 1, 2].flatMap((round) => {
         const from = round * minute;
         const last = from + 4 * 300;
         const back = last + random.between(second, 10 * second);
@@ -49,7 +47,6 @@ export const powerCuts: readonly Scenario[] = [
           ...publishes(back + 1_200, 3, random.pick([1, 500, 5_000]), `after ${round}`),
         ];
       }),
-    }),
   },
   {
     name: 'power-cut-leader-restored',
@@ -57,18 +54,16 @@ export const powerCuts: readonly Scenario[] = [
       'The leader and half of the members lose power at once, and the leader starts from a backup: it learns its newest number from the others.',
     nodes: 9,
     nodesMin: 4,
-    write: (random, nodes) => ({
-      plan: [
-        ...publishes(0, 2, second),
-        ...at(3 * second, { do: 'backup', node: 0 }),
-        ...publishes(4 * second, 5, 300, 'not in the backup'),
-        // By this time every member has received the last payload and none has flushed it.
-        ...cut(random, nodes, 5_200 + random.between(600, 900), 20 * second),
-        ...at(7 * second, { do: 'restore', node: 0, recovers: true }),
-        ...at(random.between(7 * second, 20 * second), { do: 'start', node: 0 }),
-        ...publishes(35 * second, 3, second, 'after'),
-      ],
-    }),
+    write: (random, nodes) => [
+      ...publishes(0, 2, second),
+      ...at(3 * second, { do: 'backup', node: 0 }),
+      ...publishes(4 * second, 5, 300, 'not in the backup'),
+      // By this time every member has received the last payload and none has flushed it.
+      ...cut(random, nodes, 5_200 + random.between(600, 900), 20 * second),
+      ...at(7 * second, { do: 'restore', node: 0, recovers: true }),
+      ...at(random.between(7 * second, 20 * second), { do: 'start', node: 0 }),
+      ...publishes(35 * second, 3, second, 'after'),
+    ],
   },
   {
     name: 'power-cut-common-start',
@@ -78,16 +73,14 @@ export const powerCuts: readonly Scenario[] = [
     nodesMin: 4,
     write: (random, nodes) => {
       const off = [0, ...random.sample(followers(nodes), nodes - 2)];
-      return {
-        plan: [
-          ...at(3 * second, { do: 'backup', node: 0 }),
-          ...publishes(5 * second, 1, second, 'not in the backup'),
-          ...at(5 * second + random.between(600, 900), { do: 'power-cut', nodes: off }),
-          ...at(7 * second, { do: 'restore', node: 0, recovers: true }),
-          ...off.flatMap((node) => at(9 * second, { do: 'start', node })),
-          ...publishes(9 * second + 10, 3, second, 'after'),
-        ],
-      };
+      return [
+        ...at(3 * second, { do: 'backup', node: 0 }),
+        ...publishes(5 * second, 1, second, 'not in the backup'),
+        ...at(5 * second + random.between(600, 900), { do: 'power-cut', nodes: off }),
+        ...at(7 * second, { do: 'restore', node: 0, recovers: true }),
+        ...off.flatMap((node) => at(9 * second, { do: 'start', node })),
+        ...publishes(9 * second + 10, 3, second, 'after'),
+      ];
     },
   },
 ];

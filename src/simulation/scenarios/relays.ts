@@ -14,21 +14,19 @@ export const relaysDie: Scenario = {
   write: (random, nodes) => {
     const near = random.sample(followers(nodes), Math.min(nodes - 2, Math.max(2, Math.ceil(nodes / 4))));
     const far = followers(nodes).filter((node) => !near.includes(node));
-    return {
-      plan: [
-        ...at(0, { do: 'cut-one-way', from: [0], to: far }, { do: 'cut-one-way', from: far, to: [0] }),
-        ...publishes(50 * second, 5, 2 * second, 'before'),
-        ...Array.from({ length: rounds }, (_, round): Action[] => {
-          const from = (round + 2) * minute;
-          const dying = random.sample(near, random.between(1, Math.ceil(near.length / 2)));
-          return [
-            ...at(from, { do: 'publish', value: `round ${round}`, heardWithinMs: 5 * second }),
-            ...dying.flatMap((node) =>
-              outage(node, from + random.between(-2 * second, second), from + 10 * second),
-            ),
-          ];
-        }).flat(),
-      ],
-    };
+    return [
+      ...at(0, { do: 'cut-one-way', from: [0], to: far }, { do: 'cut-one-way', from: far, to: [0] }),
+      ...publishes(50 * second, 5, 2 * second, 'before'),
+      ...Array.from({ length: rounds }, (_, round): Action[] => {
+        const from = (round + 2) * minute;
+        const dying = random.sample(near, random.between(1, Math.ceil(near.length / 2)));
+        return [
+          ...at(from, { do: 'publish', value: `round ${round}`, heardWithinMs: 5 * second }),
+          ...dying.flatMap((node) =>
+            outage(node, from + random.between(-2 * second, second), from + 10 * second),
+          ),
+        ];
+      }).flat(),
+    ];
   },
 };

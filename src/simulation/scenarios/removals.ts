@@ -13,21 +13,19 @@ export const removedAsksOn: Scenario = {
       [30, 40, 50, 60].flatMap((from) =>
         at(from * second + random.below(5_000), { do: 'crash', node }, { do: 'start', node }),
       );
-    return {
-      plan: [
-        ...at(0, { do: 'standby', node: 1 }),
-        ...at(2 * second, { do: 'stop', node: 2 }, { do: 'crash', node: 5 }),
-        ...at(4 * second, { do: 'revoke', node: 3 }, { do: 'revoke', node: 4 }, { do: 'revoke', node: 5 }),
-        ...at(6 * second, { do: 'lie', node: 4, how: 'understate' }),
-        ...publishes(8 * second, 3, second, 'after the removal'),
-        // Node 2 has missed the removals, and so has no payload that it may send.
-        ...at(20 * second + random.below(2) * 5 * second, { do: 'start', node: 2 }),
-        ...at(22 * second, { do: 'start', node: 5 }),
-        ...restarts(3),
-        ...restarts(4),
-        ...publishes(30 * second, 40, second, 'while they ask'),
-      ],
-    };
+    return [
+      ...at(0, { do: 'standby', node: 1 }),
+      ...at(2 * second, { do: 'stop', node: 2 }, { do: 'crash', node: 5 }),
+      ...at(4 * second, { do: 'revoke', node: 3 }, { do: 'revoke', node: 4 }, { do: 'revoke', node: 5 }),
+      ...at(6 * second, { do: 'lie', node: 4, how: 'understate' }),
+      ...publishes(8 * second, 3, second, 'after the removal'),
+      // Node 2 has missed the removals, and so has no payload that it may send.
+      ...at(20 * second + random.below(2) * 5 * second, { do: 'start', node: 2 }),
+      ...at(22 * second, { do: 'start', node: 5 }),
+      ...restarts(3),
+      ...restarts(4),
+      ...publishes(30 * second, 40, second, 'while they ask'),
+    ];
   },
 };
 

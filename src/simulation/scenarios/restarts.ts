@@ -7,16 +7,14 @@ export const rollingRestarts: Scenario = {
   name: 'rolling-restarts',
   about: 'One node after the other is stopped and started again, the leader too, while the leader publishes.',
   nodes: 10,
-  write: (random, nodes) => ({
-    plan: [
-      ...random.sample(everybody(nodes), nodes).flatMap((node, index): Action[] => {
-        const from = index * 6 * second;
-        const how = random.chance(0.5) ? 'stop' : 'crash';
-        return outage(node, from, from + 2 * second + random.between(second, 4 * second), how);
-      }),
-      ...publishes(second, nodes, 6 * second),
-    ],
-  }),
+  write: (random, nodes) => [
+    ...random.sample(everybody(nodes), nodes).flatMap((node, index): Action[] => {
+      const from = index * 6 * second;
+      const how = random.chance(0.5) ? 'stop' : 'crash';
+      return outage(node, from, from + 2 * second + random.between(second, 4 * second), how);
+    }),
+    ...publishes(second, nodes, 6 * second),
+  ],
 };
 
 export const leaderAwayForAWeek: Scenario = {
@@ -30,15 +28,13 @@ export const leaderAwayForAWeek: Scenario = {
       const from = random.between(hour, back - hour);
       return outage(node, from, from + minute);
     });
-    return {
-      plan: [
-        ...publishes(0, 1, second, 'before'),
-        ...at(second, { do: 'stop', node: 0 }),
-        ...restarts,
-        ...at(back, { do: 'start', node: 0 }),
-        ...publishes(back + 10 * second, 2, 5 * second, 'after'),
-      ],
-    };
+    return [
+      ...publishes(0, 1, second, 'before'),
+      ...at(second, { do: 'stop', node: 0 }),
+      ...restarts,
+      ...at(back, { do: 'start', node: 0 }),
+      ...publishes(back + 10 * second, 2, 5 * second, 'after'),
+    ];
   },
 };
 
@@ -47,5 +43,5 @@ export const coldStart: Scenario = {
   name: 'cold-start',
   about: 'Every node starts at once, and the leader publishes three times.',
   nodes: 12,
-  write: () => ({ plan: publishes(0, 3, 5 * second) }),
+  write: () => publishes(0, 3, 5 * second),
 };

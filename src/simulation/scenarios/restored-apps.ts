@@ -31,6 +31,6 @@ export const restoredApps: Scenario = {
       time += random.between(5 * second, 40 * second);
       plan.push(...publish(time, window, 'always'));
     }
-    return { plan: [...plan, ...publish(time, 'greeting', 'last')] };
+    return [...plan, ...publish(time, 'greeting', 'last')];
   },
 };

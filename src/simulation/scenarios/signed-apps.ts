@@ -9,7 +9,7 @@ import { at, everybody, second } from './steps.ts';
 
 const roundsMs = [3 * second, 7 * second];
 
-export const signedApps: Scenario = {
+export const signedApps = {
   name: 'signed-apps',
   about:
     'Good, wrong and untrusted definitions are assigned, tried and withdrawn, among changes of signers and leaders and random faults: for thousands of seeds.',
@@ -26,19 +26,17 @@ export const signedApps: Scenario = {
       const [from, pauseMs] = [moment(), random.pick([100, second]) ?? 0];
       return instructions.flatMap((instruction, index) => at(from + index * pauseMs, instruction));
     };
-    return {
-      plan: [
-        ...at(0, ...everybody(nodes).map(signers), { do: 'recovery-key' }),
-        ...(random.chance(0.8) ? at(second, assigning(random, 'old good 0')) : []),
-        ...roundsMs.flatMap((time) => someChange(random, nodes, time)),
-        ...inTurn([signers(random.below(nodes))]),
-        // The action `restore` leaves out the step of the real command that makes every app run again.
-        ...inTurn(someInstructions(random, nodes).filter((instruction) => instruction.do !== 'restore')),
-        ...inTurn(someSuccession(random, nodes, null)),
-      ],
-    };
+    return [
+      ...at(0, ...everybody(nodes).map(signers), { do: 'recovery-key' }),
+      ...(random.chance(0.8) ? at(second, assigning(random, 'old good 0')) : []),
+      ...roundsMs.flatMap((time) => someChange(random, nodes, time)),
+      ...inTurn([signers(random.below(nodes))]),
+      // The action `restore` leaves out the step of the real command that makes every app run again.
+      ...inTurn(someInstructions(random, nodes).filter((instruction) => instruction.do !== 'restore')),
+      ...inTurn(someSuccession(random, nodes, null)),
+    ];
   },
-};
+} satisfies Scenario;
 
 function someChange(random: SeededRandom, nodes: number, time: number): Action[] {
   const node = random.below(nodes);
@@ -74,7 +72,7 @@ export const damagedStores: Scenario = {
   nodes: 3,
   nodesMin: 3,
   write: (random, nodes) => {
-    const script = signedApps.write(random, nodes);
+    const plan = signedApps.write(random, nodes);
     const damages = Array.from({ length: 1 + random.below(3) }, () => {
       const [node, time] = [1 + random.below(nodes - 1), random.between(2 * second, 12 * second)];
       const how = random.pick([...storeDamages, 'gone', 'gone', 'gone', 'fell-back', 'fell-back'] as const);
@@ -84,6 +82,6 @@ export const damagedStores: Scenario = {
         ...at(time + random.between(100, 3 * second), { do: 'start', node }),
       ];
     });
-    return { ...script, plan: [...script.plan, ...damages.flat()] };
+    return [...plan, ...damages.flat()];
   },
 };

@@ -51,7 +51,7 @@ export const maintenanceWindows: Scenario = {
       ...at((minutes + 1) * minute, { do: 'publish', name: 'greeting', value: 'last' }),
       ...at((minutes + 2) * minute, { do: 'publish', name: window, value: 'always' }),
     );
-    return { plan };
+    return plan;
   },
 };
 
