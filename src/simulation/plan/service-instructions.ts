@@ -5,6 +5,7 @@
 import * as z from 'zod';
 import { type AppDefinition, afterRestore } from '../../deploy/apps/rules/index.ts';
 import type { HookRun } from '../../deploy/ports.ts';
+import { command, renderedFile, textParam } from '../world/definition-parts.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import { type Fields, ofNode, time } from './step-kind.ts';
@@ -97,24 +98,21 @@ function addService({ time: clock }: World, node: SimulatedNode): Service {
 }
 
 function definitionOf({ link, broken = false, watched }: Fields<typeof serviceFields>): AppDefinition {
-  const command = (program: string) => ({ command: [program], timeout_ms: 5_000, working_directory: null });
   const template = broken ? 'wrong {{release}}' : '{{release}}';
   return {
     name: serviceApp,
-    params: [
-      { name: 'release', kind: 'text', required: true, default_value: null, description: '', secret: false },
-    ],
+    params: [textParam('release', { required: true })],
     follow: { release: 'release' },
-    render: serviceFiles.map((target) => ({ target, template, template_file: null, mode: null })),
-    prepare: command('prepare'),
+    render: serviceFiles.map((target) => renderedFile(target, template)),
+    prepare: command(['prepare']),
     install: null,
-    check: command('check'),
-    on_change: command(broken ? 'misspelt' : 'reload'),
-    on_first_undo: command('stop'),
+    check: command(['check']),
+    on_change: command([broken ? 'misspelt' : 'reload']),
+    on_first_undo: command(['stop']),
     signal: null,
     restart: null,
     confirm: {
-      command: command('health'),
+      command: command(['health']),
       link,
       for_ms: 0,
       within_ms: 1_000,

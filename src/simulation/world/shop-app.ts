@@ -3,6 +3,7 @@
  * the unit file, `release` through a package that `on_change` installs, and `banner` through a config file.
  */
 import type { AppDefinition } from '../../deploy/apps/rules/index.ts';
+import { command, renderedFile, textParam } from './definition-parts.ts';
 
 export const shopApp = 'shop';
 export const shopUnitFile = '/etc/systemd/system/shop.service';
@@ -34,28 +35,22 @@ export function shopVariantOf(title: string): ShopVariant | null {
 }
 
 export function shopDefinition({ runtime, settingsFile, isWatched }: ShopVariant): AppDefinition {
-  const command = (...words: string[]) => ({ command: words, timeout_ms: 5_000, working_directory: null });
-  const file = (target: string, template: string) => ({ target, template, template_file: null, mode: null });
   return {
     name: shopApp,
     user: 'root',
-    params: shopParams.toSorted().map((name) => ({
-      name,
-      kind: 'text',
-      required: true,
-      default_value: null,
-      description: '',
-      secret: false,
-    })),
+    params: shopParams.toSorted().map((name) => textParam(name, { required: true })),
     follow: Object.fromEntries(shopParams.map((name) => [name, name])),
-    prepare: command('install-runtime', runtime),
+    prepare: command(['install-runtime', runtime]),
     install: null,
-    render: [file(shopUnitFile, '{{mode}}'), file(shopSettingsFiles[settingsFile] ?? '', '{{banner}}')],
-    on_change: command('install-release'),
+    render: [
+      renderedFile(shopUnitFile, '{{mode}}'),
+      renderedFile(shopSettingsFiles[settingsFile] ?? '', '{{banner}}'),
+    ],
+    on_change: command(['install-release']),
     signal: null,
     restart: { unit: 'shop.service', action: 'restart', timeout_ms: 5_000 },
     confirm: {
-      command: command('health'),
+      command: command(['health']),
       link: false,
       for_ms: 0,
       within_ms: 1_000,
