@@ -34,14 +34,14 @@ interface DemoNodeOptions {
 export class DemoNode {
   readonly name: string;
   readonly dataDir: string;
+  fingerprint = '';
+  /** Keeps its port after a restart, as on a real machine. */
+  address = '127.0.0.1:0';
   readonly #options: DemoNodeOptions;
   readonly #logFile: string;
   #process: Promise<NodeProcess> | null = null;
   #watch: EventWatch | null = null;
-  /** Keeps its port after a restart, as on a real machine. */
-  #listen = '127.0.0.1:0';
   #lastEventId = beforeAllEvents;
-  #fingerprint = '';
 
   constructor(options: DemoNodeOptions) {
     this.name = options.name;
@@ -50,29 +50,14 @@ export class DemoNode {
     this.#options = options;
   }
 
-  get fingerprint(): string {
-    return this.#fingerprint;
-  }
-
-  get address(): string {
-    return this.#listen;
-  }
-
   /** Resolves when the process is ready and its events are read. */
   async start(): Promise<void> {
-    const { name, signal, stepMsMax, died, onApplied } = this.#options;
-    this.#process = startNodeProcess({
-      name,
-      dataDir: this.dataDir,
-      logFile: this.#logFile,
-      listen: this.#listen,
-      startMsMax: stepMsMax,
-      signal,
-      died,
-    });
+    const { onApplied, ...options } = this.#options;
+    const own = { dataDir: this.dataDir, logFile: this.#logFile, listen: this.address };
+    this.#process = startNodeProcess({ ...options, ...own });
     const { address, fingerprint } = await this.#process;
-    this.#listen = address;
-    this.#fingerprint = fingerprint;
+    this.address = address;
+    this.fingerprint = fingerprint;
     const watch = watchEvents(this.dataDir, this.#lastEventId, (applied) => onApplied(this, applied));
     this.#watch = await this.#inTime(watch, 'has not answered');
   }

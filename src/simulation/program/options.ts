@@ -16,7 +16,7 @@ export type SimOptions = Readonly<ReturnType<typeof toOptions>>;
 export class UsageError extends Error {
   readonly isHelp: boolean;
 
-  constructor(text: string, isHelp: boolean) {
+  constructor(text: string, isHelp = false) {
     super(text);
     this.isHelp = isHelp;
   }
@@ -160,10 +160,9 @@ function toOptions(raw: RawOptions) {
   if (writesOne && isOfMany)
     throw new UsageError(
       '--trace, --mermaid and --plot are of one run: leave --seeds, --growth and --scenario all out',
-      false,
     );
   if (inspect !== null && isOfMany)
-    throw new UsageError('--inspect shows one run: leave --seeds, --growth and --scenario all out', false);
+    throw new UsageError('--inspect shows one run: leave --seeds, --growth and --scenario all out');
   return {
     job: {
       seed: raw.seed,

@@ -6,14 +6,12 @@ import type { RunResult } from '../report/result.ts';
 import type { JobProgress } from './job.ts';
 
 export class Progress {
-  readonly #stream: NodeJS.WritableStream & { isTTY?: boolean };
   readonly #jobs: number;
   #finished = 0;
   #failed = 0;
   #shown = false;
 
-  constructor(stream: NodeJS.WritableStream & { isTTY?: boolean }, jobs: number) {
-    this.#stream = stream;
+  constructor(jobs: number) {
     this.#jobs = jobs;
   }
 
@@ -31,11 +29,11 @@ export class Progress {
   /** Something that stays. */
   say(text: string): void {
     this.clear();
-    this.#stream.write(`${text}\n`);
+    process.stderr.write(`${text}\n`);
   }
 
   clear(): void {
-    if (this.#shown) this.#stream.write('\r\u001b[K');
+    if (this.#shown) process.stderr.write('\r\u001b[K');
     this.#shown = false;
   }
 
@@ -45,8 +43,8 @@ export class Progress {
   }
 
   #show(text: string): void {
-    if (this.#stream.isTTY !== true) return;
-    this.#stream.write(`\r\u001b[K${text}`);
+    if (process.stderr.isTTY !== true) return;
+    process.stderr.write(`\r\u001b[K${text}`);
     this.#shown = true;
   }
 }
