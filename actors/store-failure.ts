@@ -3,6 +3,7 @@
  */
 import type { Note, NotesAccess } from '../src/ports/index.ts';
 import { isError } from '../src/protocol/index.ts';
+import type { GroveLog } from './grove-ports.ts';
 
 /** Whether the store threw this error: store errors have a code and a message for operators. */
 function isStoreError(error: unknown): error is Error & { readonly code: string } {
@@ -15,6 +16,19 @@ export function whenStoreFails<Answer>(attempt: () => Answer, failed: (detail: s
   } catch (error) {
     return failed(storeFailureDetail(error));
   }
+}
+
+/** For work that the node can do without: logs a store error with this warning, and returns `fallback`. */
+export function orWarning<Answer>(
+  log: GroveLog,
+  warning: string,
+  fallback: NoInfer<Answer>,
+  attempt: () => Answer,
+): Answer {
+  return whenStoreFails(attempt, (detail) => {
+    log.warn(warning, { detail });
+    return fallback;
+  });
 }
 
 /** Why the store has failed during `attempt`; null if it has not. */

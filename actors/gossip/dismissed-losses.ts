@@ -3,7 +3,7 @@
 import { healingNote } from '../../src/ports/index.ts';
 import { dismissedIn, healingOf, type RelayState } from '../../src/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
-import { whenStoreFails } from '../store-failure.ts';
+import { orWarning } from '../store-failure.ts';
 import type { Reporter } from './reporter.ts';
 
 // g[impl healing.dismissed]
@@ -19,20 +19,13 @@ export function unreportedDismissals(
   });
 }
 
-/** The returned function says whether the note has changed. After a failed write, the leader's next report tries again. */
-export function noteDismissal({ ports: { store }, log }: Needs<'log', 'store'>) {
-  return ({ membership, known }: RelayState): boolean =>
-    whenStoreFails(
-      () => {
-        const healing = store.note(healingNote);
-        const ids = dismissedIn(known.get(membership?.leaderFingerprint ?? '')?.report ?? {});
-        if (!healing || healing.isDismissed || !ids.includes(healing.id)) return false;
-        store.keepNotes(healingNote.of({ ...healing, isDismissed: true }));
-        return true;
-      },
-      (detail) => {
-        log.warn('the dismissal of a loss could not be stored', { detail });
-        return false;
-      },
-    );
+/** Returns whether the note has changed. After a failed write, the leader's next report tries again. */
+export function noteDismissal({ ports: { store }, log }: Needs<'log', 'store'>, relay: RelayState): boolean {
+  return orWarning(log, 'the dismissal of a loss could not be stored', false, () => {
+    const healing = store.note(healingNote);
+    const ids = dismissedIn(relay.known.get(relay.membership?.leaderFingerprint ?? '')?.report ?? {});
+    if (!healing || healing.isDismissed || !ids.includes(healing.id)) return false;
+    store.keepNotes(healingNote.of({ ...healing, isDismissed: true }));
+    return true;
+  });
 }

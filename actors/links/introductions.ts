@@ -13,7 +13,7 @@ import {
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
-import { whenStoreFails } from '../store-failure.ts';
+import { orWarning } from '../store-failure.ts';
 
 // g[impl dial.introduction]
 /**
@@ -75,16 +75,10 @@ export function offerIntroductions(
   const { ports, log } = needs;
   const { transport, store } = ports;
   const current = () =>
-    whenStoreFails(
-      () => {
-        const inForce = store.inForce();
-        return inForce?.revokedAtSeq === null ? needs.cache.get(inForce.current) : null;
-      },
-      (detail) => {
-        log.warn('a member gets no introduction: the version could not be read', { detail });
-        return null;
-      },
-    );
+    orWarning(log, 'a member gets no introduction: the version could not be read', null, () => {
+      const inForce = store.inForce();
+      return inForce?.revokedAtSeq === null ? needs.cache.get(inForce.current) : null;
+    });
   const lineFor = (fingerprint: string) => {
     const version = current();
     return version !== null && isListed(memberFingerprints(version.payload), fingerprint)

@@ -10,7 +10,7 @@ import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';
-import { whenStoreFails } from '../store-failure.ts';
+import { orWarning } from '../store-failure.ts';
 import { offerIntroductions } from './introductions.ts';
 
 export function listenerActor(
@@ -71,13 +71,8 @@ export function listenerActor(
           return;
         }
         // g[impl gossip.trust]
-        const former = whenStoreFails<ReturnType<typeof store.formerMembers>>(
-          () => store.formerMembers(),
-          (detail) => {
-            log.warn('former members are refused as strangers: they could not be read', { detail });
-            return [];
-          },
-        );
+        const warning = 'former members are refused as strangers: they could not be read';
+        const former = orWarning(log, warning, [], () => store.formerMembers());
         removedAt = new Map(former.map(({ fingerprint, removedAtSeq }) => [fingerprint, removedAtSeq]));
         transport.setTrust((fingerprint) => {
           if (isListed(members, fingerprint)) return null;

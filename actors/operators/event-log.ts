@@ -10,7 +10,7 @@ import { formatTimestamp } from '../../src/protocol/index.ts';
 import type { Json } from '../../src/protocol/types.ts';
 import type { GroveLog } from '../grove-ports.ts';
 import type { Inbox } from '../inbox.ts';
-import { whenStoreFails } from '../store-failure.ts';
+import { storeFailureOf, whenStoreFails } from '../store-failure.ts';
 import { throwUncaught } from '../timers.ts';
 import { EventReader, type EventSource } from './event-reader.ts';
 
@@ -213,13 +213,7 @@ class KeptEvents implements EventSource {
   write(): { readonly failure: string | null; readonly waiting: number } {
     const waiting = this.#unwritten.length;
     if (waiting === 0) return { failure: null, waiting };
-    const failure = whenStoreFails<string | null>(
-      () => {
-        this.#store.appendEvents(this.#unwritten);
-        return null;
-      },
-      (detail) => detail,
-    );
+    const failure = storeFailureOf(() => this.#store.appendEvents(this.#unwritten));
     if (failure !== null) this.lostTo = this.#unwritten.at(-unwrittenMax - 1)?.id ?? this.lostTo;
     this.#unwritten = failure === null ? [] : this.#unwritten.slice(-unwrittenMax);
     return { failure, waiting };

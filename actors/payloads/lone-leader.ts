@@ -14,7 +14,7 @@ import type { Payload } from '../../src/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import type { Notices } from '../notice-board.ts';
-import { whenStoreFails } from '../store-failure.ts';
+import { orWarning } from '../store-failure.ts';
 import type { RollCall } from './roll-call.ts';
 import { rollCallNote } from './roll-call.ts';
 
@@ -70,15 +70,12 @@ export function greetingRecorder({ ports: { store }, log }: Needs<'log', 'store'
   let isDone = false;
   return (fingerprint: string): void => {
     if (isDone) return;
-    whenStoreFails(
-      () => {
-        // A former member can send a hello too, which must not end the guard.
-        if (!store.inForce()?.payload.members.some(({ fp }) => fp === fingerprint)) return;
-        endHolding(store);
-        isDone = true;
-      },
-      (detail) => log.warn('the first greeting after a start could not be noted', { detail }),
-    );
+    isDone = orWarning(log, 'the first greeting after a start could not be noted', false, () => {
+      // A former member can send a hello too, which must not end the guard.
+      if (!store.inForce()?.payload.members.some(({ fp }) => fp === fingerprint)) return false;
+      endHolding(store);
+      return true;
+    });
   };
 }
 

@@ -2,7 +2,7 @@
 import { isNextVersion, judgeDescent, payloadView } from '../../src/protocol/index.ts';
 import type { Payload, VersionId } from '../../src/protocol/types.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
-import { whenStoreFails } from '../store-failure.ts';
+import { orWarning } from '../store-failure.ts';
 import { previousSeqs } from './stored-history.ts';
 
 // g[impl removal.sent-nothing-else]
@@ -17,19 +17,14 @@ export function removalOf(
   seq: number | undefined,
 ): VersionId | null {
   if (seq === undefined) return null;
-  return whenStoreFails<VersionId | null>(
-    () => {
-      const [before, removal] = [store.payloadAt(previousSeqs(store)(seq)), store.payloadAt(seq)];
-      if (before === null || removal === null) return null;
-      const [was, is] = [payloadView(before.signed.payload), payloadView(removal.signed.payload)];
-      const lists = ({ members }: Payload) => members.some(({ fp }) => fp === fingerprint);
-      // A restored leader may have signed `seq - 1` twice, so check that the removal builds on the stored payload.
-      const isNext = isNextVersion(was, is) && judgeDescent(was, before.version.hash, is) !== 'left-out';
-      return isNext && lists(was) && !lists(is) ? removal.version : null;
-    },
-    (detail) => {
-      log.warn('a former member is not sent its removal: the history could not be read', { detail });
-      return null;
-    },
-  );
+  const warning = 'a former member is not sent its removal: the history could not be read';
+  return orWarning(log, warning, null, () => {
+    const [before, removal] = [store.payloadAt(previousSeqs(store)(seq)), store.payloadAt(seq)];
+    if (before === null || removal === null) return null;
+    const [was, is] = [payloadView(before.signed.payload), payloadView(removal.signed.payload)];
+    const lists = ({ members }: Payload) => members.some(({ fp }) => fp === fingerprint);
+    // A restored leader may have signed `seq - 1` twice, so check that the removal builds on the stored payload.
+    const isNext = isNextVersion(was, is) && judgeDescent(was, before.version.hash, is) !== 'left-out';
+    return isNext && lists(was) && !lists(is) ? removal.version : null;
+  });
 }
