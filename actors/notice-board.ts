@@ -8,7 +8,7 @@
  */
 import type { AnyActorRef } from 'xstate';
 import type { LifeNotice, LinksNotice } from '../machines/notices.ts';
-import type { RelayFacts, TreeState } from '../src/protocol/index.ts';
+import { memoized, type RelayFacts, type TreeState } from '../src/protocol/index.ts';
 
 type System = AnyActorRef['system'];
 
@@ -19,8 +19,6 @@ export interface Notices {
   tree: Pick<TreeState, 'links'> | undefined;
   reports: RelayFacts | undefined;
 }
-
-const boards = new WeakMap<System, Notices>();
 
 export function noticesOf(system: System): Readonly<Notices> {
   return boardOf(system);
@@ -34,22 +32,16 @@ export function post<Writer extends keyof Notices>(
   boardOf(system)[writer] = notice;
 }
 
-function boardOf(system: System): Notices {
-  const known = boards.get(system);
-  if (known !== undefined) return known;
-  const empty: Notices = {
-    supervisor: {
-      ownFingerprint: '',
-      membership: null,
-      revoked: false,
-      degraded: null,
-      book: [],
-      revocationReporters: [],
-    },
-    links: { links: {}, conflicts: {} },
-    tree: undefined,
-    reports: undefined,
-  };
-  boards.set(system, empty);
-  return empty;
-}
+const boardOf = memoized<System, Notices>(() => ({
+  supervisor: {
+    ownFingerprint: '',
+    membership: null,
+    revoked: false,
+    degraded: null,
+    book: [],
+    revocationReporters: [],
+  },
+  links: { links: {}, conflicts: {} },
+  tree: undefined,
+  reports: undefined,
+}));

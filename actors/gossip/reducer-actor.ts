@@ -4,10 +4,8 @@
  */
 import type { ActorLogic, AnyActorRef, AnyActorScope, EventObject, Snapshot } from 'xstate';
 import type { Clock } from '../../src/ports/index.ts';
-import { oncePerNode } from '../per-node.ts';
+import { resourcesOf } from '../per-node.ts';
 import { raiseLater } from '../timers.ts';
-
-const clockOf = oncePerNode(({ ports }) => ports.clock);
 
 export interface ReducerScope {
   readonly self: AnyActorRef;
@@ -91,7 +89,7 @@ export class NamedTimers {
   }
 
   get #clock(): Clock {
-    return clockOf(this.#self.system);
+    return resourcesOf(this.#self.system).ports.clock;
   }
 
   /** For the inspector. */

@@ -1,19 +1,13 @@
 /** What the dial loop does between two rounds, and why it dials nobody. Each answer is a state of its chart. */
-import { isLinkedWithAll, missesLinks, worthDialling } from '../../src/protocol/index.ts';
+import { isLinkedWithAll, memoized, missesLinks, worthDialling } from '../../src/protocol/index.ts';
 import type { DialContext } from './dial-context.ts';
 
 export type DialActivity =
   'dialling' | 'content' | 'awaitingRound' | 'resting' | 'savingTraffic' | 'withoutAddresses';
 
-/** A cache: several guards ask about one context, and a hub's address book has thousands of rows. */
-const known = new WeakMap<DialContext, DialActivity>();
-
 // g[impl dial.states]
-export function activityOf(context: DialContext): DialActivity {
-  const activity = known.get(context) ?? findActivity(context);
-  known.set(context, activity);
-  return activity;
-}
+/** A cache: several guards ask about one context, and a hub's address book has thousands of rows. */
+export const activityOf = memoized(findActivity);
 
 function findActivity(context: DialContext): DialActivity {
   const { book, linked } = context;
