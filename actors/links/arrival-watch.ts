@@ -16,8 +16,8 @@ import type { Needs } from '../node-resources.ts';
 /** Tells the join once that the payload makes progress. The join then starts its time-outs and this actor again. */
 export function arrivalActor({ links, ports: { clock } }: Needs<'links', 'clock'>) {
   return callbackActor<{ type: string }, ArrivalInput>(({ input: { linkId, part }, sendBack, inbox }) => {
-    const link = linkId === null ? null : links.get(linkId);
-    if (link === null) return;
+    const link = linkId === null ? undefined : links.get(linkId);
+    if (link === undefined) return;
     const first = countOf(link, clock);
     const timer = inbox.timer(clock, 'count.due');
     const look = () => {

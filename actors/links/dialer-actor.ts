@@ -13,7 +13,7 @@ export function dialerActor({ ports, links }: Needs<'links', 'transport'>) {
       { address, fingerprint },
       {
         connected: inbox.callback('dial.connected', (link) => {
-          links.put(link);
+          links.set(link.id, link);
           const reached = parseNamedAddress(address) === null ? {} : { reached: link.address };
           tell({ type: 'address.connected', linkId: link.id, address, ...reached });
         }),

@@ -5,25 +5,20 @@ import type { EnrolmentLines, EnrolmentListener, EnrolmentPeer } from '../../src
 import type { Link } from '../../src/ports/index.ts';
 import type { EnrolmentMessage } from '../../src/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
-import type { LinkTable } from './link-table.ts';
+
+type EnrolmentNeeds = { readonly enrolments: WiredEnrolmentLines; readonly links: ReadonlyMap<string, Link> };
 
 /** Represents the enrolment service in the actor system, so that its messages have a sender and a receiver. */
-export function enrolmentsActor({
-  enrolments,
-  links,
-}: {
-  readonly enrolments: WiredEnrolmentLines;
-  readonly links?: LinkTable;
-}) {
+export function enrolmentsActor({ enrolments, links }: EnrolmentNeeds) {
   return callbackActor<EnrolmentHeard | LinkReady | LinkEnded, Record<never, never>>(
     ({ receive, self, system }) =>
       receive((event) => {
         const { linkId } = event;
         if (event.type === 'enrolment.heard') return enrolments.heard(linkId, event.message);
         if (event.type === 'link.ended') return enrolments.gone(linkId);
-        const link = links?.get(linkId) ?? null;
+        const link = links.get(linkId);
         // The enrolment service keeps its peers when this actor is replaced, so the sender is looked up for each message.
-        if (link !== null)
+        if (link !== undefined)
           enrolments.greeted(link, (message) =>
             sendFrom(system.get(enrolmentsName) ?? self, wireOfLink(system, linkId), message),
           );

@@ -5,7 +5,7 @@
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
 import { linksName, peerName, reportsName, sendFrom } from '../../machines/index.ts';
-import type { Clock, Host, Link, TrustVerdict } from '../../src/ports/index.ts';
+import type { Clock, Host, Link } from '../../src/ports/index.ts';
 import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
@@ -32,7 +32,7 @@ export function listenerActor(
         unclaimed = link;
         const { id: linkId, fingerprint, address } = link;
         const removal = removalOf(ports, log, fingerprint, removedAt.get(fingerprint));
-        links.put(link);
+        links.set(linkId, link);
         unclaimed = null;
         sendFrom<LinkAccepted>(self, system.get(linksName), {
           type: 'link.accepted',
@@ -52,12 +52,12 @@ export function listenerActor(
       };
       const reject = (linkId: string, code: number, reason: string) => {
         links.get(linkId)?.close(code, reason);
-        links.drop(linkId);
+        links.delete(linkId);
       };
       // g[impl membership.supervision]
       // A link gets its peer actor in the turn in which it opens. One without was dropped by an actor that failed meanwhile.
       const rejectOwnerless = () => {
-        for (const linkId of links.ids?.() ?? [])
+        for (const linkId of [...links.keys()])
           if (system.get(peerName(linkId)) === undefined)
             reject(linkId, closeCodes.protocolError, 'internal mistake on this link');
       };
@@ -82,7 +82,7 @@ export function listenerActor(
           // g[impl terms.removed]
           if (seq !== undefined && admitsFormer) return null;
           return seq === undefined
-            ? nobody()
+            ? { code: closeCodes.unauthorised, reason: 'not a member of this grove' }
             : { code: closeCodes.revoked, reason: revokedReason(Math.max(seq, 1)) };
         });
       });
@@ -97,10 +97,6 @@ export function listenerActor(
   );
 }
 
-function nobody(): TrustVerdict {
-  return { code: closeCodes.unauthorised, reason: 'not a member of this grove' };
-}
-
 const lookEveryMs = 15_000;
 /** Longer than the delay of a timer on a busy machine. */
 const jumpMs = 5_000;
@@ -111,7 +107,7 @@ function watchWorld(
   changed: (what: 'slept' | 'network' | 'clock') => void,
   inbox: Inbox,
   looked: () => void,
-): () => void {
+): void {
   let wall = clock.now();
   let monotonic = clock.monotonicMs();
   let network = host.networkState();
@@ -132,6 +128,4 @@ function watchWorld(
     network = state;
     looked();
   }
-
-  return () => timer.clear();
 }

@@ -6,14 +6,13 @@
 import type { SendVersion } from '../../machines/peer/peer-events.ts';
 import type { Link } from '../../src/ports/index.ts';
 import { announceFirstBytesMax, lineBytesMax } from '../../src/protocol/index.ts';
-import type { HelloMessage } from '../../src/protocol/types.ts';
 import type { Inbox } from '../inbox.ts';
 import type { CachedPayload, PayloadCache } from '../payloads/payload-cache.ts';
 import type { SendSlots } from './send-slots.ts';
 
 interface SenderParts {
   readonly link: Link;
-  readonly wire: { readonly greeting: HelloMessage | null; readonly hasEnded: boolean };
+  readonly wire: { readonly hasEnded: boolean };
   readonly cache: PayloadCache;
   readonly slots: SendSlots;
   readonly inbox: Inbox;

@@ -32,7 +32,8 @@ export function* carryWork(
   lost: readonly string[],
 ): Generator<void, Result<CarriedGrove, Refusal>> {
   const groveId = ports.random.uuid();
-  const sealer = { ...createSealer(ports, from, links.publicKeys()), reserved: new Map() };
+  const proved = [...links.values()].flatMap(({ publicKey }) => publicKey ?? []);
+  const sealer = { ...createSealer(ports, from, proved), reserved: new Map() };
   const next = { groveId, leader_fp: leader.fp, lost };
   yield* inTurns(wrapCarried(from, groveId, sealer));
   const ofGrove = carrySecrets(from, next, sealer);

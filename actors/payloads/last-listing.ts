@@ -1,6 +1,6 @@
 /** Finds stored payloads: the newest one that lists a node, and the one that an operator names. */
 import type { GroveStore, StoredVersion } from '../../src/ports/index.ts';
-import { payloadView, unknownParts } from '../../src/protocol/index.ts';
+import { payloadView, refuse, unknownParts } from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal, Result, VersionId } from '../../src/protocol/types.ts';
 
 /** Payloads read per query. Few are needed, because the last payload but one usually lists a removed node. */
@@ -32,15 +32,16 @@ export function trustedVersion(
   if (from === undefined) {
     const listing = lastListing(store, fingerprint);
     if (listing !== null) return { ok: true, value: listing };
-    const message = 'no version in the history lists this node: name a set-aside one with --from';
-    return { ok: false, reason: { code: 'not_found', message } };
+    return refuse('not_found', 'no version in the history lists this node: name a set-aside one with --from');
   }
   const stored = namedVersion(store, from);
   if (!stored.ok) return stored;
   const listing = listingOf(stored.value, fingerprint);
   if (listing !== null) return { ok: true, value: listing };
-  const message = `version ${from} does not list this node: name another one of \`history\``;
-  return { ok: false, reason: { code: 'requirements_invalid', message } };
+  return refuse(
+    'requirements_invalid',
+    `version ${from} does not list this node: name another one of \`history\``,
+  );
 }
 
 // g[impl undone.readable]
@@ -48,8 +49,7 @@ export function trustedVersion(
 export function namedVersion(store: GroveStore, name: number | string): Result<StoredVersion, Refusal> {
   const stored = (typeof name === 'number' ? store.payloadAt(name) : null) ?? store.setAsideAt(name);
   if (stored !== null) return { ok: true, value: stored };
-  const message = `version ${name} is not kept here: see \`history\``;
-  return { ok: false, reason: { code: 'not_found', message } };
+  return refuse('not_found', `version ${name} is not kept here: see \`history\``);
 }
 
 /** Finds a version in the history or among the set-aside payloads. */

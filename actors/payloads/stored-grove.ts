@@ -16,8 +16,7 @@ export const revocationReportersNote = declareNote<readonly string[]>('revocatio
 type StoredNeeds = Needs<'cache' | 'work' | 'reporter', 'store' | 'signer'>;
 
 export function storedGrove(needs: StoredNeeds): Omit<StoreReopened, 'type'> {
-  const { ports, work, reporter } = needs;
-  const { cache } = needs;
+  const { ports, work, reporter, cache } = needs;
   const { store, signer } = ports;
   const stored = store.membership();
   const cached = stored === null ? null : cache.put(stored.signed, work.digestPayload(stored.signed.payload));

@@ -17,8 +17,7 @@ import { currentFloor } from './what-ends.ts';
 export function verifyCandidate(
   needs: Needs<'work' | 'cache' | 'patches' | 'reporter', 'signer' | 'store' | 'clock'>,
 ) {
-  const { ports, work, patches, reporter } = needs;
-  const { cache } = needs;
+  const { ports, work, patches, reporter, cache } = needs;
   const { signer, store, clock } = ports;
   const isProven = termsVerifier(signer.verify);
   return ({ message, leaderKey, pins, previous }: VerifyInput): CandidateVerified => {

@@ -5,7 +5,6 @@ import { type AnyEventObject, createActor, sendTo, setup } from 'xstate';
 import { noExtension } from '../../../actors/extension.ts';
 import type { GroveCounters } from '../../../actors/grove-ports.ts';
 import { WiredEnrolmentLines } from '../../../actors/links/enrolment-lines.ts';
-import { createLinkTable } from '../../../actors/links/link-table.ts';
 import { wireActor } from '../../../actors/links/wire-actor.ts';
 import type { NodeResources } from '../../../actors/node-resources.ts';
 import { createPayloadCache } from '../../../actors/payloads/payload-cache.ts';
@@ -41,7 +40,7 @@ async function linkedPair() {
 function emptyParts() {
   const clock = { now: () => noon, setTimeout, clearTimeout, monotonicMs: () => 0 };
   return {
-    links: createLinkTable(),
+    links: new Map(),
     extension: noExtension,
     enrolments: new WiredEnrolmentLines(() => null),
     ports: { clock, signer },
@@ -53,8 +52,7 @@ async function startWire() {
   const { ours, accepted } = await linkedPair();
   const store = openDeployStore({ directory: ':memory:', image: emptyDatabase() });
   afterThisTest(() => store.close());
-  const links = createLinkTable();
-  links.put(ours);
+  const links = new Map([[ours.id, ours]]);
   const counters: GroveCounters = { malformedLines: 0, unknownMessages: 0, forgedReports: 0 };
   const cache = createPayloadCache(store, { fingerprint: '', publicKey: '' }, plainWork);
   const work = { ...plainWork, encodeMessage: vi.fn(plainWork.encodeMessage) };

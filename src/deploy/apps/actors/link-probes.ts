@@ -11,7 +11,6 @@
 
 import type { AnyActorRef } from 'xstate';
 import { type Inbox, inboxOf } from '../../../../actors/inbox.ts';
-import type { LinkTable } from '../../../../actors/links/link-table.ts';
 import { noticesOf } from '../../../../actors/notice-board.ts';
 import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
 import type { AddressRow, Link } from '../../../ports/index.ts';
@@ -37,14 +36,14 @@ const answerTimeoutMs = 8_000;
 // g[impl change.link]
 export class LinkProbes {
   readonly #ports: Pick<DeployPorts, 'transport' | 'store' | 'clock'>;
-  readonly #links: LinkTable;
+  readonly #links: ReadonlyMap<string, Link>;
   /** By id of the request. */
   readonly #asked = new Map<number, (linkId: string, reached: boolean) => void>();
   #requests = 0;
   /** A peer has made a new connection to this node before a change. The inbound links that an undone change cut may not be back yet. */
   #wasDialled = false;
 
-  constructor(ports: Pick<DeployPorts, 'transport' | 'store' | 'clock'>, links: LinkTable) {
+  constructor(ports: Pick<DeployPorts, 'transport' | 'store' | 'clock'>, links: ReadonlyMap<string, Link>) {
     this.#ports = ports;
     this.#links = links;
   }

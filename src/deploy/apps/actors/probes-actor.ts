@@ -31,7 +31,7 @@ export function probesActor({ probes, links }: Needs<'probes' | 'links', never>)
     receive(({ linkId, message: { id, reached } }) => {
       if (reached !== undefined) return probes.answered(linkId, id, reached);
       const link = links.get(linkId);
-      if (link === null) return;
+      if (link === undefined) return;
       const earlier = unanswered.get(linkId);
       unanswered.set(linkId, [...(earlier ?? []), id].slice(-peersAskedMax));
       if (earlier === undefined) dialBack(link);

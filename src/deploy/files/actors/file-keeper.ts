@@ -17,8 +17,7 @@ type KeeperNeeds = Needs<
 const reviewEveryMs = 600_000;
 
 export function fileKeeperActor(needs: KeeperNeeds) {
-  const { sources, fileLinks, ports } = needs;
-  const { cache } = needs;
+  const { sources, fileLinks, ports, cache } = needs;
   return callbackActor<EventObject, undefined>(({ sendBack, system, inbox }) => {
     const soon = inbox.timer(ports.clock, 'review.due');
     const leases = inbox.timer(ports.clock, 'lease.due');
