@@ -28,22 +28,7 @@ const timeDigits = 9;
 const countDigits = 4;
 const countMax = 36 ** countDigits - 1;
 
-export interface EventLog {
-  append(event: AnyOperatorEvent): StoredEvent;
-  /** See `NodeControl.subscribe`. */
-  subscribe(
-    since: string | null,
-    deliver: (delivery: EventDelivery) => boolean,
-  ): { pull(): void; close(): void };
-  /** Id of the newest event; an empty string if no event was ever stored. */
-  readonly newest: string;
-  flush(): void;
-  /** Marks a gap if the last process stored this version, and died before it had written the version's event. */
-  noteMissing(version: VersionHead): void;
-  /** Why events could not be read the last time; null while they can. */
-  readonly unreadable: string | null;
-  close(): void;
-}
+export type EventLog = ReturnType<typeof createEventLog>;
 
 export function createEventLog(parts: {
   readonly store: GroveStore;
@@ -51,7 +36,7 @@ export function createEventLog(parts: {
   readonly log: GroveLog;
   /** The inbox of the actor that writes the batches. */
   readonly inbox: Inbox;
-}): EventLog {
+}) {
   const { store, clock, log, inbox } = parts;
   const readers = new Set<EventReader>();
   const kept = new KeptEvents(store, (detail) => log.warn('events could not be read', { detail }));
@@ -105,12 +90,14 @@ export function createEventLog(parts: {
   return {
     append,
     // i[impl events.answered]
-    noteMissing(version) {
+    /** Marks a gap if the last process stored this version, and died before it had written the version's event. */
+    noteMissing(version: VersionHead) {
       if (kept.lacks(version)) append({ type: 'gap', seq: version.seq });
     },
 
     // i[impl events.resume]
-    subscribe: (since, deliver) => {
+    /** See `NodeControl.subscribe`. */
+    subscribe: (since: string | null, deliver: (delivery: EventDelivery) => boolean) => {
       const reader = new EventReader(kept, since, (delivery) => offer(deliver, delivery));
       readers.add(reader);
       reader.advance();
@@ -123,10 +110,12 @@ export function createEventLog(parts: {
       };
     },
 
+    /** Id of the newest event; an empty string if no event was ever stored. */
     get newest() {
       return kept.newest;
     },
     flush,
+    /** Why events could not be read the last time; null while they can. */
     get unreadable() {
       return kept.unreadable;
     },

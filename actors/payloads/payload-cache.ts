@@ -25,52 +25,20 @@ const cachedBytesMax = 8 * 1_048_576;
 const catchUpsMax = 16;
 const catchUpBytesMax = 8 * 1_048_576;
 
-export interface CachedPayload {
-  readonly hash: string;
-  readonly signed: KeptPayload;
-  /** The typed view of `signed.payload`. */
-  readonly payload: Payload;
-  /** Canonical JSON, without the signature's domain. */
-  readonly canonical: Uint8Array;
-  /** The `version` line without its newline. */
-  readonly line: Uint8Array;
-  readonly lineBytes: number;
-  /** The `roster` line, for a node that knows neither the capacity nor this member; null when the payload has the default size. */
-  readonly roster: Uint8Array | null;
-  /** This payload as a patch of the previous one; null without a patch that is shorter than the whole line. */
-  readonly patch: PatchLine | null;
-}
-
 interface PatchLine {
   /** Hash of the payload it patches. */
   readonly base: string;
   readonly line: Uint8Array;
 }
 
-export interface PayloadCache {
-  /** Caches a payload. A full cache evicts the least recently used payload. */
-  put(signed: KeptPayload, digest: Pick<PayloadDigest, 'hash' | 'canonical'>): CachedPayload;
-  /** Null when the payload is neither in memory nor the stored one with this number. */
-  get(version: { readonly seq: number; readonly hash: string }): CachedPayload | null;
-  /** Looks a payload up in memory only, without marking it as used. */
-  peek(hash: string): CachedPayload | null;
-  /**
-   * Stores the patch from the previous payload to this one, if it is shorter than the payload. `received`: the patch
-   * line that a peer sent.
-   */
-  patch(payload: CachedPayload, previous: VersionId, received?: PatchLine): PatchLine | null;
-  /**
-   * The line that makes `payload` of the payload `base`. Null when the history lacks `base`, or when the whole line is shorter.
-   */
-  patchFrom(base: VersionId, payload: CachedPayload): Uint8Array | null;
-}
+export type PayloadCache = ReturnType<typeof createPayloadCache>;
 
 /** A leader uses its own key, even if an old store lacks it. */
 export function createPayloadCache(
   store: GroveStore,
   own: Pick<Signer, 'fingerprint' | 'publicKey'>,
   work: PayloadWork,
-): PayloadCache {
+) {
   const entries = new Map<string, CachedPayload>();
   /** The last entry of the cache. */
   let latest: CachedPayload | null = null;
@@ -90,6 +58,7 @@ export function createPayloadCache(
     return payload;
   }
 
+  /** Caches a payload. A full cache evicts the least recently used payload. */
   function put(
     signed: KeptPayload,
     { hash, canonical }: Pick<PayloadDigest, 'hash' | 'canonical'>,
@@ -101,25 +70,24 @@ export function createPayloadCache(
     // g[impl store.unknown-key]
     const ours = signed.payload.leader_fp === own.fingerprint ? own.publicKey : null;
     const leader_key = signed.leader_key ?? ours;
-    return keep(
-      new CacheEntry(
-        hash,
-        leader_key === signed.leader_key ? signed : { ...signed, leader_key },
-        canonical,
-        work,
-      ),
-    );
+    const withKey = leader_key === signed.leader_key ? signed : { ...signed, leader_key };
+    return keep(new CachedPayload(hash, withKey, canonical, work));
   }
 
+  /**
+   * Stores the patch from the previous payload to this one, if it is shorter than the payload. `received`: the patch
+   * line that a peer sent.
+   */
   function patch(payload: CachedPayload, previous: VersionId, received?: PatchLine): PatchLine | null {
     const base = entries.get(previous.hash);
-    if (base === undefined || !(payload instanceof CacheEntry)) return null;
+    if (base === undefined) return null;
     const line = received?.base === base.hash ? received.line : encodePatch(patchBaseOf(base), payload);
     payload.patch = line.length < payload.lineBytes ? { base: base.hash, line } : null;
     return payload.patch;
   }
 
   // g[impl gossip.patch]
+  /** The line that makes `payload` of the payload `version`. Null when the history lacks that, or when the whole line is shorter. */
   function patchFrom(version: VersionId, payload: CachedPayload): Uint8Array | null {
     const { patch } = payload;
     if (patch?.base === version.hash) return patch.line;
@@ -158,8 +126,10 @@ export function createPayloadCache(
     put,
     patch,
     patchFrom,
-    peek: (hash) => entries.get(hash) ?? null,
-    get: ({ seq, hash }) => {
+    /** Looks a payload up in memory only, without marking it as used. */
+    peek: (hash: string) => entries.get(hash) ?? null,
+    /** Null when the payload is neither in memory nor the stored one with this number. */
+    get: ({ seq, hash }: VersionId) => {
       const known = entries.get(hash);
       if (known !== undefined) return keep(known);
       const stored = store.payloadAt(seq);
@@ -180,10 +150,12 @@ export function patchBaseOf({ hash, canonical, signed }: CachedPayload): PatchBa
 /**
  * The typed view and the line are made on first use: most payloads are forwarded as patches, and some are invalid.
  */
-class CacheEntry implements CachedPayload {
+export class CachedPayload {
   readonly hash: string;
   readonly signed: KeptPayload;
+  /** Canonical JSON, without the signature's domain. */
   readonly canonical: Uint8Array;
+  /** This payload as a patch of the previous one; null without a patch that is shorter than the whole line. */
   patch: PatchLine | null = null;
   readonly #work: PayloadWork;
   #line: Uint8Array | null = null;
@@ -206,6 +178,7 @@ class CacheEntry implements CachedPayload {
   }
 
   // g[impl gossip.version-line]
+  /** The `version` line without its newline. */
   get line(): Uint8Array {
     const { payload, signature, leader_key } = this.signed;
     this.#line ??= this.#work.encodeVersionLine(
@@ -217,6 +190,7 @@ class CacheEntry implements CachedPayload {
     return this.#line;
   }
 
+  /** The `roster` line, for a node that knows neither the capacity nor this member; null when the payload has the default size. */
   get roster(): Uint8Array | null {
     const { leader_key } = this.signed;
     if (this.lineBytes <= lineBytesMax || leader_key === null) return null;
@@ -224,6 +198,7 @@ class CacheEntry implements CachedPayload {
     return this.#roster;
   }
 
+  /** The typed view of `signed.payload`. */
   get payload(): Payload {
     this.#payload ??= payloadView(this.signed.payload);
     return this.#payload;

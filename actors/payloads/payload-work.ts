@@ -10,8 +10,6 @@ import {
   encodePatchLine,
   encodeVersionLine,
   type MessageResult,
-  type PayloadDiff,
-  type PayloadDigest,
   type PayloadLimits,
   parseMessage,
   patchedVersion,
@@ -19,31 +17,16 @@ import {
   reportSignedBytes,
   spkiOfKey,
 } from '../../src/protocol/index.ts';
-import type {
-  GroveMessage,
-  Json,
-  PatchMessage,
-  Payload,
-  Report,
-  VersionMessage,
-} from '../../src/protocol/types.ts';
+import type { Json, PatchMessage, Report, VersionMessage } from '../../src/protocol/types.ts';
 
 export interface PayloadWork {
   /** The size limits of payloads and lines. */
   readonly limits: PayloadLimits;
   parseMessage(line: Uint8Array): MessageResult;
-  encodeMessage(message: GroveMessage): Uint8Array;
-  digestPayload(
-    payload: { readonly [key: string]: Json },
-    sha256?: (bytes: Uint8Array) => string,
-  ): PayloadDigest;
-  encodeVersionLine(
-    canonical: Uint8Array,
-    signature: string,
-    leaderKey?: string,
-    capacityBytes?: number,
-  ): Uint8Array;
-  diffPayloads(previous: Payload | null, next: Payload): PayloadDiff;
+  readonly encodeMessage: typeof encodeMessage;
+  readonly digestPayload: typeof digestPayload;
+  readonly encodeVersionLine: typeof encodeVersionLine;
+  readonly diffPayloads: typeof diffPayloads;
   /** Encodes the difference between `base` and `next` as a `patch` line. */
   encodePatch(base: PatchBase, next: Uint8Array, signature: string, bounds: PatchBounds): Uint8Array;
   /** The message that a patch stands for; null when it does not fit the base. */

@@ -79,6 +79,7 @@ export type ParkedRead = { readonly type: 'parked.read'; readonly candidates: re
 export interface ApplierInput {
   readonly ownFingerprint: string;
   readonly membership: Membership | null;
+  /** Payloads the leader signed and we refused. */
   readonly refused: readonly RefusedHash[];
   readonly strictTimestampWindow: boolean;
   /** Default: the protocol's limits. */

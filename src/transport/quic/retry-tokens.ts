@@ -8,14 +8,7 @@ import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 const macBytes = 32;
 const deadlineBytes = 6;
 
-export interface RetryTokens {
-  mint(source: TokenSource, originalId: Uint8Array): Uint8Array;
-  /**
-   * The connection id that the client chose first; null when the token is forged, belongs to another client, or has
-   * expired.
-   */
-  verify(source: TokenSource, token: Uint8Array): Uint8Array | null;
-}
+export type RetryTokens = ReturnType<typeof createRetryTokens>;
 
 interface TokenSource {
   readonly host: string;
@@ -25,7 +18,7 @@ interface TokenSource {
 }
 
 // t[impl limits.retry-token]
-export function createRetryTokens(options: { readonly lifeMs: number; monotonicMs(): number }): RetryTokens {
+export function createRetryTokens(options: { readonly lifeMs: number; monotonicMs(): number }) {
   const secret = randomBytes(32);
   const macOf = (source: TokenSource, body: Uint8Array): Buffer =>
     createHmac('sha256', secret)
@@ -35,13 +28,17 @@ export function createRetryTokens(options: { readonly lifeMs: number; monotonicM
       .update(body)
       .digest();
   return {
-    mint: (source, originalId) => {
+    mint: (source: TokenSource, originalId: Uint8Array): Uint8Array => {
       const body = Buffer.alloc(deadlineBytes + originalId.length);
       body.writeUIntBE(Math.ceil(options.monotonicMs() + options.lifeMs), 0, deadlineBytes);
       body.set(originalId, deadlineBytes);
       return Buffer.concat([macOf(source, body), body]);
     },
-    verify: (source, token) => {
+    /**
+     * The connection id that the client chose first; null when the token is forged, belongs to another client, or has
+     * expired.
+     */
+    verify: (source: TokenSource, token: Uint8Array): Uint8Array | null => {
       if (token.length <= macBytes + deadlineBytes) return null;
       const body = Buffer.from(token.subarray(macBytes));
       if (!timingSafeEqual(token.subarray(0, macBytes), macOf(source, body))) return null;
