@@ -62,27 +62,3 @@ export type OperatorEvent<Shapes> = {
 }[keyof Shapes];
 
 export type GroveEvent = OperatorEvent<GroveEventShapes>;
-
-export const groveEventTypes: readonly GroveEvent['type'][] = [
-  'grove.payload-received',
-  'grove.payload-applied',
-  'grove.payload-rejected',
-  'grove.publish-rejected',
-  'grove.peer-connected',
-  'grove.peer-disconnected',
-  'grove.member-revoked',
-  'grove.fork-detected',
-  'grove.identity-conflict',
-  'grove.retry-asked',
-  'grove.restart-asked',
-  'grove.resume-asked',
-  'grove.config-refused',
-  'grove.leader-state-recovered',
-  'grove.leader-replaced',
-  'grove.joined',
-  'grove.left',
-  'grove.store-degraded',
-  'grove.store-recovered',
-  'grove.store-repaired',
-  'grove.store-healed',
-];

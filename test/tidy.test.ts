@@ -310,14 +310,14 @@ describe('the check of globals', () => {
 
 describe('the checks of documents', () => {
   it('let a matching table pass and rows of other sections, and find a missing document', () => {
-    const code = { 'machines/grove-events.ts': "export const groveEventTypes = ['grove.a'] as const;\n" };
+    const code = { 'machines/grove-events.ts': "interface GroveEventShapes { 'grove.a': {} }\n" };
     const table = '# Events\n| `grove.a` | |\n\n# Files\n| `events.ts` | this |\n';
     expect(checkOperatorEvents(treeOf({ ...code, 'docs/reference/events.md': table }))).toEqual([]);
     expect(checkOperatorEvents(treeOf(code))).toEqual(['docs/reference/events.md:1 is missing']);
   });
 
   it('find an operator event without a row, and a row without an event', () => {
-    const list = "export const groveEventTypes = ['grove.a', 'grove.b'] as const;\n";
+    const list = "interface GroveEventShapes { 'grove.a': {}; 'grove.b': {} }\n";
     const table = '# Events\n| `grove.b` | |\n| `grove.c` | |\n';
     const tree = treeOf({ 'machines/grove-events.ts': list, 'docs/reference/events.md': table });
     expect(checkOperatorEvents(tree)).toEqual([

@@ -1,13 +1,12 @@
 /** The page's texts for events of the node, instead of their technical names. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { groveEventTypes } from '../../machines/grove-events.ts';
 import { eventWords } from '../../src/inspector/web/data/plain-words.ts';
-import { deployEvents, deployEventTypes } from '../tidy/documents.ts';
+import { eventShapes, operatorEventTypes } from '../tidy/documents.ts';
 import { treeOf } from '../tidy/tree.ts';
 
-const source = readFileSync(new URL(`../../${deployEvents}`, import.meta.url), 'utf8');
-const types = [...groveEventTypes, ...deployEventTypes(treeOf({ [deployEvents]: source }))];
+const read = (path: string) => [path, readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')];
+const types = operatorEventTypes(treeOf(Object.fromEntries(Object.keys(eventShapes).map(read))));
 
 describe('an event in words', () => {
   it.each(types)('says what %s means', (type) => {

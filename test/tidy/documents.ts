@@ -2,29 +2,31 @@
 import { entriesOf, type Finding, isNode, parse, type SyntaxNode, type Tree, walk } from './tree.ts';
 
 const operatorEvents = 'machines/grove-events.ts';
-export const deployEvents = 'src/deploy/machine/deploy-events.ts';
+/** The types that list the events of the node and of deploying, by their files. */
+export const eventShapes = {
+  [operatorEvents]: 'GroveEventShapes',
+  'src/deploy/machine/deploy-events.ts': 'DeployEventShapes',
+};
 
 /** docs/reference/events.md lists every event an operator can see. */
 export function checkOperatorEvents(tree: Tree): readonly Finding[] {
-  const declared = [...listedValues(tree, operatorEvents, 'groveEventTypes'), ...deployEventTypes(tree)];
   return compare(tree, {
     document: 'docs/reference/events.md',
     heading: /event/i,
     code: operatorEvents,
-    declared,
+    declared: operatorEventTypes(tree),
   });
 }
 
-/** The events of apps and trials, which only a type lists. */
-export function deployEventTypes(tree: Tree): readonly string[] {
-  return declarationOf(tree, deployEvents, 'DeployEventShapes', 'TSInterfaceDeclaration').flatMap(
-    ({ body }) => {
+export function operatorEventTypes(tree: Tree): readonly string[] {
+  return Object.entries(eventShapes)
+    .flatMap(([path, name]) => declarationOf(tree, path, name, 'TSInterfaceDeclaration'))
+    .flatMap(({ body }) => {
       const members: readonly unknown[] = isNode(body) && Array.isArray(body.body) ? body.body : [];
       return members.flatMap((member) =>
         isNode(member) && isNode(member.key) ? [String(member.key.name ?? member.key.value)] : [],
       );
-    },
-  );
+    });
 }
 
 /** docs/reference/errors.md lists refusals, abort reasons, close codes and exit codes, each in a section of its own. */

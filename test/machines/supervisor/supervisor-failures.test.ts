@@ -222,7 +222,7 @@ describe('a child that fails', () => {
 
 describe('an event for a stopped actor', () => {
   it.each([
-    ['a link', { do: 'peer', linkId: 'gone', event: { type: 'peer.introduce' } }],
+    ['an added child', { do: 'child', name: 'gone', event: { type: 'app.request' } }],
     ['the publisher', { do: 'publisher', event: publish }],
   ] as const)('is dropped: %s', (_title, effect) => {
     const machine = base
