@@ -8,10 +8,12 @@ import {
   judgeCandidate,
   type VerifiedVerdict,
 } from '../../src/protocol/index.ts';
-import type { AbortReason, Refusal } from '../../src/protocol/types.ts';
+import type { Refusal, VersionMessage } from '../../src/protocol/types.ts';
 import { applierDelays } from '../delays.ts';
 import type { JoinPin, JumpSettled, Membership, PayloadRejected } from '../events.ts';
 import type { CandidateOutcome } from '../peer/peer-events.ts';
+
+type OwnPlace = { ownFingerprint: string; membership: Membership | null; pin: JoinPin | null };
 
 const nothingPinned: JoinPin = {
   leaderFingerprint: '',
@@ -22,11 +24,7 @@ const nothingPinned: JoinPin = {
 
 // g[impl membership.join-pins]
 /** The grove, leader and version that candidates are judged against: from the stored payload, or from the invite while joining. */
-export function holdingOf(own: {
-  ownFingerprint: string;
-  membership: Membership | null;
-  pin: JoinPin | null;
-}): Holding {
+export function holdingOf(own: OwnPlace): Holding {
   const { membership } = own;
   if (membership !== null) {
     const { leaderFingerprint, leaderKey, groveId, version, signature } = membership;
@@ -98,36 +96,16 @@ export function rejectionOf(
   fingerprint: string,
   hash: string,
 ): PayloadRejected | null {
+  const rejected = { type: 'payload.rejected', fingerprint, hash } as const;
   switch (outcome.kind) {
     case 'refused':
-      return {
-        type: 'payload.rejected',
-        fingerprint,
-        hash,
-        reason: outcome.reason,
-        detail: outcome.detail,
-        setAside: false,
-      };
+      return { ...rejected, reason: outcome.reason, detail: outcome.detail, setAside: false };
     case 'parked': {
-      const reason: AbortReason = { other: outcome.why };
-      return {
-        type: 'payload.rejected',
-        fingerprint,
-        hash,
-        reason,
-        detail: `version ${outcome.version.seq} is parked`,
-        setAside: true,
-      };
+      const detail = `version ${outcome.version.seq} is parked`;
+      return { ...rejected, reason: { other: outcome.why }, detail, setAside: true };
     }
     case 'unfit':
-      return {
-        type: 'payload.rejected',
-        fingerprint,
-        hash,
-        reason: { other: outcome.why },
-        detail: outcome.detail,
-        setAside: false,
-      };
+      return { ...rejected, reason: { other: outcome.why }, detail: outcome.detail, setAside: false };
     default:
       return null;
   }
@@ -176,9 +154,6 @@ export function jumpRefusal(
 }
 
 /** Judges a candidate before hashing it. */
-export function screen(
-  own: { ownFingerprint: string; membership: Membership | null; pin: JoinPin | null },
-  message: Parameters<typeof judgeCandidate>[1],
-): CandidateVerdict {
+export function screen(own: OwnPlace, message: VersionMessage): CandidateVerdict {
   return judgeCandidate(holdingOf(own), message);
 }

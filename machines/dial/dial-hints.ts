@@ -32,18 +32,8 @@ import type { HintsHeard } from './dial-events.ts';
 export function hintsHeard(context: DialContext, { from, entries }: HintsHeard): DialStep {
   if (!isOther(context, from)) return nothing;
   const looked = context.hintsLooked[from] ?? 0;
-  const { fingerprint: own, members, ownAddresses, listensOnLoopback } = context;
   const addressesLeft = hintsPerSenderMax - looked;
-  const hintContext = {
-    own,
-    from,
-    members,
-    ownAddresses,
-    listensOnLoopback,
-    book: context.book,
-    addressesLeft,
-  };
-  const judged = judgeHints(entries, hintContext);
+  const judged = judgeHints(entries, { ...context, own: context.fingerprint, from, addressesLeft });
   const rows = new Map<string, BookRow>();
   const rowOf = (fingerprint: string) => rows.get(fingerprint) ?? context.book[fingerprint];
   const fresh = new Set<string>();

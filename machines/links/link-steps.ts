@@ -42,13 +42,11 @@ import { endOf } from './subscribers.ts';
 /** Records a new link and starts its peer actor. A joining node takes the grove's id and the leader from the invite. */
 export function greetPeer(context: LinkFacts, event: LinkAccepted | LinkDialled): LinkStep {
   const { linkId, fingerprint, address } = event;
-  const direction = event.type === 'link.accepted' ? ('inbound' as const) : ('outbound' as const);
+  const direction = event.type === 'link.accepted' ? 'inbound' : 'outbound';
+  const link = { linkId, fingerprint, direction, address } as const;
   const order = context.linksMade + 1;
   const record: LinkRecord = {
-    linkId,
-    fingerprint,
-    direction,
-    address,
+    ...link,
     order,
     boot: null,
     greetedAt: null,
@@ -58,17 +56,7 @@ export function greetPeer(context: LinkFacts, event: LinkAccepted | LinkDialled)
   const { ownFingerprint, boot } = context.input;
   const { groveId = null, leaderFingerprint = '' } = context.membership ?? context.join?.pin ?? {};
   const joins = context.membership === null;
-  const input = {
-    linkId,
-    fingerprint,
-    direction,
-    address,
-    ownFingerprint,
-    boot,
-    groveId,
-    leaderFingerprint,
-    joins,
-  };
+  const input = { ...link, ownFingerprint, boot, groveId, leaderFingerprint, joins };
   return {
     changes: { links: { ...context.links, [linkId]: record }, linksMade: order },
     effects: [

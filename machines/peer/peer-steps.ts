@@ -90,16 +90,9 @@ export function hearAnnouncement({ linkId }: PeerContext, hello: HelloMessage): 
 /** Tells the reports, or a restarted tree, of this link and of the peer's last hello. */
 export function introduce({ linkId, fingerprint, hello }: PeerContext, asked?: PeerIntroduce): PeerStep {
   if (hello === null) return nothing;
-  if (asked?.to === 'reports') {
-    const event = {
-      type: 'link.greeted' as const,
-      linkId,
-      fingerprint,
-      boot: hello.nonce,
-    };
-    return sending({ do: 'reports', event });
-  }
-  return sending({ do: 'tree', event: { type: 'link.greeted', linkId, hello } });
+  return asked?.to === 'reports'
+    ? sending({ do: 'reports', event: { type: 'link.greeted', linkId, fingerprint, boot: hello.nonce } })
+    : sending({ do: 'tree', event: { type: 'link.greeted', linkId, hello } });
 }
 
 // g[impl hint.metered]

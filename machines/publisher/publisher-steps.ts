@@ -92,24 +92,19 @@ export function reportUnchanged(context: PublisherContext): PublisherStep {
 }
 
 /** The event that tells the supervisor of a published change. */
-export function publishedOf(
-  { requestId, actor, change }: Requester & Partial<Pick<PublishRequest, 'change'>>,
-  { membership, membersAdded, membersRemoved, paramsChanged, retries, setAside }: PublishStored,
+function publishedOf(
+  { requestId, actor, change }: PublishRequest,
+  { type: _type, patch: _patch, ...committed }: PublishStored,
 ): PayloadPublished {
   return {
     type: 'payload.published',
     requestId,
     actor,
-    membership,
-    membersAdded,
-    membersRemoved,
-    paramsChanged,
-    ...(retries && { retries }),
-    ...(setAside === undefined ? {} : { setAside }),
-    ...(change?.kind === 'settings' &&
+    ...committed,
+    ...(change.kind === 'settings' &&
       change.waiting !== undefined &&
       change.waiting.is !== 'dropped' && { keptTrial: change.waiting.id }),
-    ...(change?.kind === 'trial' && (change.step === 'promote' || change.step === 'abort')
+    ...(change.kind === 'trial' && (change.step === 'promote' || change.step === 'abort')
       ? { trialEnding: { step: change.step, message: change.message ?? null } }
       : {}),
   };

@@ -78,13 +78,10 @@ export const fetchMachine = setup({
     ),
     noteRelays: assign(({ event }) => (event.type === 'holder.unknown' ? { relays: event.relays } : {})),
     noteProspect: assign(({ event }) => (event.type === 'prospect.seen' ? { peer: event.peer } : {})),
-    takeRelay: assign(
-      ({
-        context: {
-          relays: [peer = '', ...relays],
-        },
-      }) => ({ peer, relays, polls: 0 }),
-    ),
+    takeRelay: assign(({ context }) => {
+      const [peer = '', ...relays] = context.relays;
+      return { peer, relays, polls: 0 };
+    }),
     noteProgress: assign(({ context, event }) =>
       event.type === 'bytes.arrived' && !event.hasStored
         ? { polls: 0 }
