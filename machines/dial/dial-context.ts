@@ -3,6 +3,7 @@ import {
   type Book,
   bookFromRows,
   failedDialsSavedMax,
+  groupedBy,
   isListed,
   normalisePeerAddresses,
   type PeerTarget,
@@ -170,6 +171,14 @@ export function saveBook(context: DialContext): DialStep {
   });
   const save: DialEffect[] = rows.length === 0 ? [] : [{ do: 'send', event: { type: 'book.save', rows } }];
   return { changes: { unsaved: [] }, effects: [{ do: 'save-never' }, ...save] };
+}
+
+/** One row of the address book for each node, with its addresses in their order. */
+export function configuredRows(targets: readonly PeerTarget[]): readonly SavedRow[] {
+  return [...groupedBy(targets, ({ fingerprint }) => fingerprint)].map(([fingerprint, ofNode]) => {
+    const addresses = ofNode.map(({ address }) => ({ address, source: 'configured' as const }));
+    return { fingerprint, addresses, lastConnectedAt: null, lastSeenAt: null };
+  });
 }
 
 export function isOther(context: DialContext, fingerprint: string): boolean {

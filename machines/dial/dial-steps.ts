@@ -474,7 +474,7 @@ export function addressesChanged(context: DialContext, event: AddressesChanged):
   const { listensOnLoopback } = event;
   const ownAddresses = normalisePeerAddresses(event.ownAddresses);
   const same =
-    listensOnLoopback === context.listensOnLoopback && sameTexts(ownAddresses, context.ownAddresses);
+    listensOnLoopback === context.listensOnLoopback && ownAddresses.join() === context.ownAddresses.join();
   // After a sleep without a changed network the addresses are the same, so they are not announced again.
   return same
     ? nothing
@@ -511,10 +511,7 @@ function failed(
   context: DialContext,
   fingerprint: string,
   error: string,
-  {
-    addresses = 0,
-    saysRevoked = false,
-  }: { readonly addresses?: number; readonly saysRevoked?: boolean } = {},
+  { addresses = 0, saysRevoked = false } = {},
 ): DialStep {
   const row = context.book[fingerprint] ?? emptyRow;
   const next = letNextOneGo(context);
@@ -599,10 +596,6 @@ function provenList({ addresses }: Pick<BookRow, 'addresses'>): string {
 
 function sourceList(addresses: BookRow['addresses']): string {
   return addresses.map(({ address, source }) => `${source} ${address}`).join('\n');
-}
-
-function sameTexts(some: readonly string[], others: readonly string[]): boolean {
-  return some.length === others.length && some.every((text, index) => text === others[index]);
 }
 
 // g[impl terms.listen-first]

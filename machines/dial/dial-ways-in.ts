@@ -20,7 +20,7 @@ import {
   withWaysIn,
 } from '../../src/protocol/index.ts';
 import { changing, nothing, sending, together } from '../step.ts';
-import { type DialContext, type DialStep, isOther } from './dial-context.ts';
+import { configuredRows, type DialContext, type DialStep, isOther } from './dial-context.ts';
 import { sweepTimings } from './dial-delays.ts';
 import type { IntroductionEnded } from './dial-events.ts';
 
@@ -148,16 +148,10 @@ export function rowsOfIntroduced(
   { waysIn }: DialContext,
   isWanted: (fingerprint: string) => boolean,
 ): readonly SavedRow[] {
-  const answered = waysIn.filter(({ hasAnswered }) => hasAnswered);
-  const fingerprints = new Set(answered.flatMap(({ fingerprint }) => fingerprint ?? []));
-  return [...fingerprints].filter(isWanted).map((fingerprint) => ({
-    fingerprint,
-    addresses: answered
-      .filter((way) => way.fingerprint === fingerprint)
-      .map(({ address }) => ({ address, source: 'configured' })),
-    lastConnectedAt: null,
-    lastSeenAt: null,
-  }));
+  const targets = waysIn.flatMap(({ address, fingerprint, hasAnswered }) =>
+    hasAnswered && fingerprint !== null && isWanted(fingerprint) ? [{ address, fingerprint }] : [],
+  );
+  return configuredRows(targets);
 }
 
 function save(book: Book): DialStep {

@@ -113,11 +113,6 @@ export function initialLinksContext(input: LinksInput): LinksContext {
   };
 }
 
-/** Sends the event to every link except the given ones. */
-export function toLinks(context: LinkFacts, event: LinksToPeer): LinkEffect[] {
-  return Object.keys(context.links).map((linkId) => ({ do: 'peer', linkId, event }));
-}
-
 /** The nodes that are let in during a join, in ascending order. */
 export function callersOf(join: JoinInProgress | null): readonly string[] {
   return join?.leaderDials === true ? [join.pin.leaderFingerprint] : (join?.callers ?? []).toSorted();

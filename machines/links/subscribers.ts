@@ -69,10 +69,9 @@ function linksUp({ links }: LinkFacts): LinkEffect[] {
 }
 
 /** Members whose greeting a new publisher need not wait for, and the newer payloads that they claimed. */
-function heardSoFar({ links, membership }: LinkFacts): LinkEffect[] {
-  const seq = membership?.version.seq ?? 0;
-  const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
-  return greeted.map((link) => ({
+function heardSoFar(context: LinkFacts): LinkEffect[] {
+  const seq = context.membership?.version.seq ?? 0;
+  return greetedLinks(context).map((link) => ({
     do: 'publisher',
     event: { type: 'member.heard', fingerprint: link.fingerprint, seq, ...link.ahead, ...doubtOf(link) },
   }));

@@ -2,8 +2,8 @@
 
 import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
 import type { Membership, TrustSet } from '../events.ts';
-import { nothing, sending } from '../step.ts';
-import { callersOf, type LinkEffect, type LinkFacts, type LinkStep, toLinks } from './links-context.ts';
+import { nothing, sending, together } from '../step.ts';
+import { callersOf, type LinkEffect, type LinkFacts, type LinkStep } from './links-context.ts';
 import type { NodeChanged } from './links-events.ts';
 
 /** A member's trust gate. If the leader can change, it admits former members too: a thief of the leader's key may have removed them. */
@@ -12,40 +12,35 @@ function trustOf({ members, version, succession }: Membership): TrustSet {
   return succession === undefined ? trust : { ...trust, admitsFormer: true };
 }
 
-/** A member accepts the members of the payload in force. */
-function beginMembership({ membership }: LinkFacts): LinkStep {
-  if (membership === null) return nothing;
-  return sending({ do: 'endpoint', event: trustOf(membership) });
-}
-
 // g[impl membership.trust] g[impl gossip.revocation]
-/** Removed members get the notice of their removal first, and then the gate closes for them. */
-export function followMembers(context: LinkFacts, { membersRemoved = [] }: NodeChanged): LinkStep {
-  const { links, membership } = context;
+/**
+ * A member accepts the members of the payload in force.
+ * Removed members get the notice of their removal first, and then the gate closes for them.
+ */
+export function followMembers(
+  { links, membership }: LinkFacts,
+  { membersRemoved = [] }: NodeChanged,
+): LinkStep {
   if (membership === null) return nothing;
   const event = { type: 'peer.revoke' as const, version: membership.version };
   const revoked = Object.values(links)
     .filter(({ fingerprint }) => membersRemoved.includes(fingerprint))
     .map(({ linkId }): LinkEffect => ({ do: 'peer', linkId, event }));
-  return sending(...revoked, ...beginMembership(context).effects);
+  return sending(...revoked, { do: 'endpoint', event: trustOf(membership) });
 }
 
 /** A joining node accepts the invite's leader if the invite says that the leader dials. A healed one accepts the members that it knew. */
 export function trustInviter({ join }: LinkFacts): LinkStep {
   const members = callersOf(join);
   if (members.length === 0) return nothing;
-  const event: TrustSet = { type: 'trust.set', members, seq: 0, farewell: notNow };
-  return sending({ do: 'endpoint', event });
+  return setGate({ members, seq: 0, farewell: notNow });
 }
 
 const notNow = { code: closeCodes.ok, reason: 'this node takes no links now' };
 
 export function closeJoin(context: LinkFacts): LinkStep {
-  const { effects } = closeLinks(context, closeCodes.ok, 'the join was given up');
-  return {
-    changes: {},
-    effects: callersOf(context.join).length > 0 ? [...effects, ...trustNobody(context).effects] : effects,
-  };
+  const closed = closeLinks(context, closeCodes.ok, 'the join was given up');
+  return callersOf(context.join).length > 0 ? together(closed, trustNobody(context)) : closed;
 }
 
 export function closeRevoked(context: LinkFacts): LinkStep {
@@ -58,21 +53,15 @@ export function closeLeaving(context: LinkFacts): LinkStep {
   return { changes: { revocationReporters: [], peerEntries: [], boots: {}, conflicts: {} }, effects };
 }
 
-export function trustNobody(context: LinkFacts): LinkStep {
-  return sending({ do: 'endpoint', event: nobodyTrusted(context) });
+export function trustNobody({ membership }: LinkFacts): LinkStep {
+  return setGate({ members: [], seq: membership?.version.seq ?? 0 });
 }
 
 // g[impl membership.return]
 /** A revoked node accepts links of the leader only, which dials it when it is invited again. */
 export function trustLeader({ membership }: LinkFacts): LinkStep {
   if (membership === null) return nothing;
-  const { leaderFingerprint, version } = membership;
-  const event = {
-    type: 'trust.set' as const,
-    ...{ members: [leaderFingerprint], seq: version.seq },
-    farewell: notNow,
-  };
-  return sending({ do: 'endpoint', event });
+  return setGate({ members: [membership.leaderFingerprint], seq: membership.version.seq, farewell: notNow });
 }
 
 // g[impl terms.removed] g[impl removal.still-heard]
@@ -82,9 +71,7 @@ export function trustLeader({ membership }: LinkFacts): LinkStep {
  */
 export function trustFormerMembers({ formerMembers, membership }: LinkFacts): LinkStep {
   if (formerMembers.length === 0) return nothing;
-  const seq = membership?.version.seq ?? 0;
-  const event = { type: 'trust.set' as const, members: formerMembers, seq, admitsFormer: true };
-  return sending({ do: 'endpoint', event });
+  return setGate({ members: formerMembers, seq: membership?.version.seq ?? 0, admitsFormer: true });
 }
 
 // g[impl gossip.stopping]
@@ -92,15 +79,14 @@ export function trustFormerMembers({ formerMembers, membership }: LinkFacts): Li
  * Closes the trust gate of a stopping node with its own close reason. Members that dial now must not conclude that
  * they were removed.
  */
-export function receiveNobody(context: LinkFacts): LinkStep {
-  const event = { ...nobodyTrusted(context), farewell };
-  return sending({ do: 'endpoint', event });
+export function receiveNobody({ membership }: LinkFacts): LinkStep {
+  return setGate({ members: [], seq: membership?.version.seq ?? 0, farewell });
 }
 
 export const farewell = { code: closeCodes.shuttingDown, reason: 'this node stops' };
 
-function nobodyTrusted({ membership }: LinkFacts): TrustSet {
-  return { type: 'trust.set', members: [], seq: membership?.version.seq ?? 0 };
+function setGate(gate: Omit<TrustSet, 'type'>): LinkStep {
+  return sending({ do: 'endpoint', event: { type: 'trust.set', ...gate } });
 }
 
 /** Closes every link of a stopping node. */
@@ -108,6 +94,7 @@ export function closeForGood(context: LinkFacts): LinkStep {
   return closeLinks(context, farewell.code, farewell.reason);
 }
 
-export function closeLinks(context: LinkFacts, code: number, reason: string): LinkStep {
-  return { changes: {}, effects: toLinks(context, { type: 'peer.close', code, reason }) };
+function closeLinks({ links }: LinkFacts, code: number, reason: string): LinkStep {
+  const event = { type: 'peer.close', code, reason } as const;
+  return { changes: {}, effects: Object.keys(links).map((linkId) => ({ do: 'peer', linkId, event })) };
 }

@@ -1,7 +1,7 @@
 /** The supervisor's part of a join: its beginning, and the operator's answer. A member learns addresses from an invite. */
-import type { SavedRow } from '../../src/protocol/dialling/book.ts';
 import { isListed, type MembershipSummary } from '../../src/protocol/index.ts';
 import type { Refusal } from '../../src/protocol/types.ts';
+import { configuredRows } from '../dial/dial-context.ts';
 import type { AddressesLearn, JoinRequest, PayloadApplied } from '../events.ts';
 import { nothing, sending } from '../step.ts';
 import type { JoinInput } from './join-machine.ts';
@@ -131,14 +131,4 @@ export function learnAddresses(
     { do: 'dialLoop', event: { type: 'addresses.told', rows } },
     settle(event.requestId, { ok: true, value }),
   );
-}
-
-/** One row for each node, with its addresses in their order. */
-function configuredRows(targets: JoinRequest['targets']): readonly SavedRow[] {
-  return [...new Set(targets.map(({ fingerprint }) => fingerprint))].map((fingerprint) => {
-    const addresses = targets
-      .filter((target) => target.fingerprint === fingerprint)
-      .map(({ address }) => ({ address, source: 'configured' as const }));
-    return { fingerprint, addresses, lastConnectedAt: null, lastSeenAt: null };
-  });
 }

@@ -13,6 +13,7 @@ import type {
   ForkDetected,
   JumpAccept,
   JumpSettled,
+  Membership,
   PayloadApplied,
   PayloadPublished,
   PayloadReceived,
@@ -54,15 +55,8 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
   const taken = { membership, revoked: revokesUs, formerMembers, ...book };
   const reports = reportTaken(context, event);
   if (revokesUs) {
-    const { lineBytes } = membership;
-    const stored: SupervisorEffect = {
-      do: 'tree',
-      event: { type: 'payload.stored', claim: membership, lineBytes },
-    };
-    return {
-      changes: taken,
-      effects: [...reports, ...(formerMembers.length > 0 ? [stored] : []), tellLinks],
-    };
+    const stored = formerMembers.length > 0 ? [tellTree(membership)] : [];
+    return { changes: taken, effects: [...reports, ...stored, tellLinks] };
   }
   // A leader that took its payload back from a member publishes on top of it.
   const toPublisher: SupervisorEffect = {
@@ -74,6 +68,10 @@ export function takeApplied(context: SupervisorContext, event: PayloadApplied): 
     changes: { revocationReporters: removalReportersAfter(context, membership), ...taken },
     effects: [...reports, ...spread(context, event), toPublisher],
   };
+}
+
+function tellTree(claim: Membership): SupervisorEffect {
+  return { do: 'tree', event: { type: 'payload.stored', claim, lineBytes: claim.lineBytes } };
 }
 
 /** The events for operators about a payload that came from a peer. */
@@ -120,11 +118,8 @@ function bookAfter(
 /** Removed members get their notice first, then the trust gate closes, then the remaining peers learn of the new payload. */
 function spread(context: SupervisorContext, event: PayloadApplied | PayloadPublished): SupervisorEffect[] {
   const { membership, membersAdded, membersRemoved } = event;
-  const { version, role, lineBytes } = membership;
-  const stored: SupervisorEffect = {
-    do: 'tree',
-    event: { type: 'payload.stored', claim: membership, lineBytes },
-  };
+  const { version, role } = membership;
+  const stored = tellTree(membership);
   const hasSameMembers = membersAdded.length + membersRemoved.length === 0;
   const ledBefore = context.membership?.role === 'leader';
   if (hasSameMembers && ledBefore === (role === 'leader') && !isCatchingUp(context))
@@ -251,17 +246,9 @@ export function reportFork(context: SupervisorContext, event: ForkDetected): Sup
   return { changes: {}, effects };
 }
 
-export function settlePublished(
-  context: SupervisorContext,
-  { requestId, membership }: PayloadPublished,
-): SupervisorStep {
-  const { version, members, groveId, leaderFingerprint } = membership;
-  const value: MembershipSummary & MemberCount = {
-    grove_id: groveId,
-    seq: version.seq,
-    leader_fp: leaderFingerprint,
-    members_count: members.length,
-  };
+export function settlePublished(context: SupervisorContext, event: PayloadPublished): SupervisorStep {
+  const { requestId } = event;
+  const value = heldValue(event);
   return { changes: answered(context, requestId), effects: [settle(requestId, { ok: true, value })] };
 }
 
@@ -272,15 +259,10 @@ export function settleRefusedPublish(context: SupervisorContext, event: PublishR
     typeof current_bytes === 'number' && typeof cap_bytes === 'number' ? { current_bytes, cap_bytes } : {};
   const answer = settle(requestId, { ok: false, reason: refusal });
   // Emit no rejection for a change that only needs a new review: the caller submits it again.
-  if (refusal.details?.needs_review === true)
-    return { changes: answered(context, requestId), effects: [answer] };
-  return {
-    changes: answered(context, requestId),
-    effects: [
-      { do: 'emit', event: { type: 'grove.publish-rejected', reason: refusal.message, ...size, actor } },
-      answer,
-    ],
-  };
+  const isToReview = refusal.details?.needs_review === true;
+  const rejected = { type: 'grove.publish-rejected', reason: refusal.message, ...size, actor } as const;
+  const effects: SupervisorEffect[] = isToReview ? [answer] : [{ do: 'emit', event: rejected }, answer];
+  return { changes: answered(context, requestId), effects };
 }
 
 export function settleUnchanged(context: SupervisorContext, { requestId }: PublishUnchanged): SupervisorStep {
@@ -289,7 +271,7 @@ export function settleUnchanged(context: SupervisorContext, { requestId }: Publi
 }
 
 /** The answer to a request that succeeded: grove, version, leader and member count of the current payload. */
-function heldValue({ membership }: SupervisorContext): MembershipSummary & MemberCount {
+function heldValue({ membership }: Pick<SupervisorContext, 'membership'>): MembershipSummary & MemberCount {
   return {
     grove_id: membership?.groveId ?? '',
     seq: membership?.version.seq ?? 0,
