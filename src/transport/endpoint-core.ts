@@ -117,10 +117,9 @@ export class EndpointCore {
   // t[impl limits.lingering]
   #linger(connection: CarriedConnection): void {
     this.#lingering.add(connection);
-    const oldest = this.#lingering.values().next();
-    if (this.#lingering.size > this.limits.lingeringMax && oldest.done !== true) {
-      oldest.value.discard({ by: 'us', code: null, reason: 'closed' });
-    }
+    const [oldest] = this.#lingering;
+    if (this.#lingering.size > this.limits.lingeringMax)
+      oldest?.discard({ by: 'us', code: null, reason: 'closed' });
   }
 
   /** A handler threw an error. Only the handler's connection is closed. */

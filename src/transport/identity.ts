@@ -5,7 +5,7 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { createFileDurably, hashOf, isCode, replaceFileDurably } from '../files/index.ts';
+import { createFileDurably, hashOf, isCode, orElse, replaceFileDurably } from '../files/index.ts';
 import { selfSignedCertificate } from './certificate.ts';
 
 export interface Identity {
@@ -32,6 +32,7 @@ export class DamagedKeyError extends IdentityError {}
 /** An Ed25519 key in PKCS#8 has 48 bytes. A much larger file is not a key. */
 const keyFileBytesMax = 4_096;
 const spkiPrefixBytes = 12;
+const unwritableAdvice = 'check that the directory exists and is writable';
 
 /** Whether a node has run in this data directory. */
 export function hasIdentity(dataDirectory: string): boolean {
@@ -46,7 +47,8 @@ export function loadIdentity(dataDirectory: string): Identity {
   const fingerprintPath = join(dataDirectory, fingerprintFileName);
   const line = Buffer.from(`${identity.fingerprint}\n`);
   // A restart writes nothing, and so works on a full disk.
-  if (!holds(fingerprintPath, line)) writeFingerprintFile(fingerprintPath, line);
+  const isWritten = orElse(() => readFileSync(fingerprintPath).equals(line), false);
+  if (!isWritten) writeFingerprintFile(fingerprintPath, line);
   return identity;
 }
 
@@ -143,18 +145,7 @@ function createKeyFile(path: string): KeyObject {
   } catch (cause) {
     const existing = isCode(cause, 'EEXIST') ? readKeyFile(path) : null;
     if (existing !== null) return existing;
-    throw new IdentityError(`cannot create ${path}: check that the directory exists and is writable`, {
-      cause,
-    });
-  }
-}
-
-/** Whether the file has this content. False for an unreadable file. */
-function holds(path: string, bytes: Uint8Array): boolean {
-  try {
-    return readFileSync(path).equals(bytes);
-  } catch {
-    return false;
+    throw new IdentityError(`cannot create ${path}: ${unwritableAdvice}`, { cause });
   }
 }
 
@@ -162,9 +153,7 @@ function writeFingerprintFile(path: string, line: Uint8Array): void {
   try {
     replaceFileDurably(path, line, 0o644);
   } catch (cause) {
-    throw new IdentityError(`cannot write ${path}: check that the directory exists and is writable`, {
-      cause,
-    });
+    throw new IdentityError(`cannot write ${path}: ${unwritableAdvice}`, { cause });
   }
 }
 

@@ -4,6 +4,7 @@
  * has passed all that is stateless, it costs no memory.
  */
 import { randomBytes } from 'node:crypto';
+import { orElse } from '../../files/index.ts';
 import { assert } from '../../protocol/index.ts';
 import type { Carrier, WireTarget } from '../carrier.ts';
 import type { EndpointCore } from '../endpoint-core.ts';
@@ -106,7 +107,7 @@ export class QuicCarrier implements Carrier, UdpReceiver {
   #consider(socket: UdpSocket, datagram: Buffer, socketHost: string, port: number): void {
     if (this.#serverConfig === null || this.#gate.isClosed || datagram.length < initialDatagramBytesMin)
       return;
-    const header = readHeader(datagram);
+    const header = orElse(() => quiche.Header.fromSlice(datagram, connectionIdBytes), null);
     if (header === null) return;
     const remote: Remote = { host: hostOfSocketHost(socketHost), port, socketHost };
     // t[impl robust.versions]
@@ -185,14 +186,6 @@ export class QuicCarrier implements Carrier, UdpReceiver {
 /** The local address for quiche: always the same, so that quiche never sees a migration. */
 function localEnd(socket: UdpSocket, remote: Remote): { readonly host: string; readonly port: number } {
   return { host: remote.host.includes(':') ? '::' : '0.0.0.0', port: socket.address.port };
-}
-
-function readHeader(datagram: Buffer): NativeHeader | null {
-  try {
-    return quiche.Header.fromSlice(datagram, connectionIdBytes);
-  } catch {
-    return null;
-  }
 }
 
 /** Sends one stateless packet, which is never longer than the datagram it answers. */

@@ -2,6 +2,7 @@
 import { closeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { Socket } from 'node:net';
+import { orElse } from '../../files/index.ts';
 
 /** Every IPv4 path carries packets of 576 bytes (RFC 791). The handshake tells the peer this size, which then keeps to it as well. */
 const segmentBytes = 536;
@@ -28,12 +29,8 @@ export function socketWithShortSegments(family: 4 | 6): Socket | null {
 
 function load(): OpenSocket | null {
   if (process.platform !== 'linux') return null;
-  try {
-    return bind(createRequire(import.meta.url)('koffi') as typeof import('koffi'));
-  } catch {
-    // The library has no build for this platform.
-    return null;
-  }
+  // The library may have no build for this platform.
+  return orElse(() => bind(createRequire(import.meta.url)('koffi') as typeof import('koffi')), null);
 }
 
 function bind(koffi: typeof import('koffi')): OpenSocket {
