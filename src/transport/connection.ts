@@ -14,7 +14,7 @@ import { StreamTable } from './stream-table.ts';
 import type { TransportTimers } from './timers.ts';
 import type { TurnQueue } from './turn-queue.ts';
 import type { CarrierName, Connection, Stream } from './types.ts';
-import type { ProvenKey, Wire } from './wire.ts';
+import type { Wire } from './wire.ts';
 
 export interface ConnectionOptions {
   readonly id: string;
@@ -27,7 +27,7 @@ export interface ConnectionOptions {
   readonly unacknowledged: SharedTimer;
   readonly handshakeTimeoutMs: number;
   /** The handshake is done and the peer's key is proved. Answers by `admit` or `closeNow`. */
-  established(connection: CarriedConnection, alpn: string, fingerprint: string): void;
+  established(connection: CarriedConnection): void;
   /** The connection failed before the trust gate admitted it. */
   failed(end: LinkClosed): void;
   streamRefused(): void;
@@ -50,18 +50,20 @@ const earlyMsMax = 1_000;
 export class CarriedConnection implements Connection {
   readonly id: string;
   readonly direction: 'inbound' | 'outbound';
+  alpn = '';
+  fingerprint = '';
+  publicKey = '';
+  /** How the connection closes or closed: set by our close, or when the close is reported. Null before. */
+  end: LinkClosed | null = null;
+  /** Monotonic milliseconds of the last sign of life. */
+  heardAt: number;
   readonly #options: ConnectionOptions;
   readonly #keepAliveMs: number;
   #wire: Wire | null;
   #phase: Phase = 'handshaking';
-  #alpn = '';
-  #key: ProvenKey = { fingerprint: '', publicKey: '' };
   #streams: StreamTable | null = null;
   #closedHandler: ((end: LinkClosed) => void) | null = null;
-  /** How the connection closes or closed: set by our close, or when the close is reported. */
-  #end: LinkClosed | null = null;
   #deadline: number;
-  #heardAt: number;
   #hasHeard = false;
   #askedForLife = false;
   #wearBytes = 0;
@@ -82,12 +84,12 @@ export class CarriedConnection implements Connection {
     this.#options = options;
     this.#wire = wire;
     this.#keepAliveMs = limits.keepAliveMs * (options.direction === 'inbound' ? inboundKeepAliveFactor : 1);
-    this.#heardAt = timers.monotonicMs();
-    this.#deadline = this.#heardAt + options.handshakeTimeoutMs;
+    this.heardAt = timers.monotonicMs();
+    this.#deadline = this.heardAt + options.handshakeTimeoutMs;
     wire.start({
       heard: (wearBytes = 0) => {
         this.#wearBytes += wearBytes;
-        this.#heardAt = timers.monotonicMs();
+        this.heardAt = timers.monotonicMs();
         this.#hasHeard = true;
         this.#askedForLife = false;
       },
@@ -111,28 +113,6 @@ export class CarriedConnection implements Connection {
     return this.#wire?.heldBytes ?? 0;
   }
 
-  get alpn(): string {
-    return this.#alpn;
-  }
-
-  get publicKey(): string {
-    return this.#key.publicKey;
-  }
-
-  get fingerprint(): string {
-    return this.#key.fingerprint;
-  }
-
-  /** How the connection closes or closed; null before. */
-  get end(): LinkClosed | null {
-    return this.#end;
-  }
-
-  /** Monotonic milliseconds of the last sign of life. */
-  get heardAt(): number {
-    return this.#heardAt;
-  }
-
   openStream(kind: Stream['kind']): Stream | null {
     if (this.#phase !== 'open' || this.#wire === null) return null;
     return this.#streams?.open(this.#wire.streams, kind) ?? null;
@@ -143,7 +123,7 @@ export class CarriedConnection implements Connection {
   }
 
   onClosed(handler: (end: LinkClosed) => void): void {
-    const end = this.#end;
+    const end = this.end;
     const over = this.#phase === 'lingering' || this.#phase === 'gone';
     if (over && end !== null) queueMicrotask(() => handler(end));
     else this.#closedHandler = handler;
@@ -163,7 +143,7 @@ export class CarriedConnection implements Connection {
   close(code: number, reason: string): void {
     if (this.#phase !== 'open') return;
     this.#phase = 'flushing';
-    this.#end = endByUs(code, reason);
+    this.end = endByUs(code, reason);
     this.#deadline = this.#now() + this.#options.limits.closeFlushMs;
     this.#wake();
   }
@@ -196,9 +176,9 @@ export class CarriedConnection implements Connection {
     if (wire === null || this.#phase === 'closing' || this.#phase === 'lingering') return;
     // A close replaces whatever waits, and a server cannot read ours before it has the end of our handshake.
     if (this.#phase !== 'handshaking' || this.direction === 'outbound') this.#pump(wire);
-    this.#end ??= endByUs(code, reason);
+    this.end ??= endByUs(code, reason);
     this.#phase = 'closing';
-    wire.close(this.#end.code ?? closeCodes.ok, encodeReason(this.#end.reason));
+    wire.close(this.end.code ?? closeCodes.ok, encodeReason(this.end.reason));
     this.#wake();
   }
 
@@ -213,7 +193,7 @@ export class CarriedConnection implements Connection {
     this.#timer = null;
     this.#options.unacknowledged.withdraw(this.#setTimerLater);
     this.#options.gone(this);
-    if (!isEndReported) this.#tell(this.#end ?? end);
+    if (!isEndReported) this.#tell(this.end ?? end);
   }
 
   /** Calls `discard` in the next turn of the event loop. */
@@ -291,13 +271,14 @@ export class CarriedConnection implements Connection {
   #lookAtHandshake(wire: Wire): void {
     const peer = wire.peer();
     if (peer === null) return;
-    this.#alpn = peer.alpn;
+    this.alpn = peer.alpn;
     if (!peer.key.ok) {
       this.closeNow(closeCodes.unauthorised, peer.key.reason);
       return;
     }
-    this.#key = peer.key.value;
-    this.#options.established(this, peer.alpn, this.#key.fingerprint);
+    this.fingerprint = peer.key.value.fingerprint;
+    this.publicKey = peer.key.value.publicKey;
+    this.#options.established(this);
   }
 
   #lookAtWear(): void {
@@ -309,7 +290,7 @@ export class CarriedConnection implements Connection {
 
   #sayLastWords(wire: Wire): void {
     this.#phase = 'closing';
-    wire.close(this.#end?.code ?? closeCodes.ok, encodeReason(this.#end?.reason ?? ''));
+    wire.close(this.end?.code ?? closeCodes.ok, encodeReason(this.end?.reason ?? ''));
     this.#pump(wire);
   }
 
@@ -330,25 +311,25 @@ export class CarriedConnection implements Connection {
     const state = wire.state();
     if (this.#phase === 'lingering' || this.#phase === 'closing') {
       if (state === 'over') this.discard(wire.end());
-      else if (this.#phase === 'closing') this.#linger(this.#end ?? wire.end());
+      else if (this.#phase === 'closing') this.#linger(this.end ?? wire.end());
       return;
     }
     if (state === 'alive') return;
     const end = wire.end();
-    this.#end = end;
+    this.end = end;
     if (state === 'over') this.discard(end);
     else this.#linger(end);
   }
 
   #linger(end: LinkClosed): void {
     this.#phase = 'lingering';
-    this.#end = end;
+    this.end = end;
     this.#options.lingers(this);
     this.#tell(end);
   }
 
   #tell(end: LinkClosed): void {
-    this.#end = end;
+    this.end = end;
     const streams = this.#streams;
     const handler = this.#closedHandler;
     this.#streams = null;
@@ -418,7 +399,7 @@ export class CarriedConnection implements Connection {
    */
   #keepAliveDue(): number {
     const grid = this.#options.limits.keepAliveMs / keepAliveMomentsPerInterval;
-    return Math.floor((this.#heardAt + this.#keepAliveMs) / grid) * grid;
+    return Math.floor((this.heardAt + this.#keepAliveMs) / grid) * grid;
   }
 
   #now(): number {

@@ -108,7 +108,7 @@ export class Dialler {
     dial.start(tcpStart);
     return () => {
       this.#pending.delete(dial);
-      dial.cancel();
+      dial.settle();
     };
   }
 
@@ -193,18 +193,14 @@ class Dial {
     else if (this.#waiting.length > 0) this.#timer = timers.setTimeout(() => this.#startNext(), headStartMs);
   }
 
-  cancel(): void {
-    this.#settle();
-  }
-
   fail(failure: DialFailure): void {
     if (this.#settled) return;
-    this.#settle();
+    this.settle();
     this.#end.failed(failure);
   }
 
   /** Stops every attempt except the one that connected. */
-  #settle(winner: CarriedConnection | null = null): void {
+  settle(winner: CarriedConnection | null = null): void {
     this.#settled = true;
     this.#core.timers.clearTimeout(this.#timer);
     for (const connection of [...this.#attempts.keys()])
@@ -231,8 +227,7 @@ class Dial {
       direction: 'outbound',
       wire,
       handshakeTimeoutMs: leftMs,
-      established: (established, alpn, fingerprint) =>
-        this.#established(attempt, established, alpn, fingerprint),
+      established: (established) => this.#established(attempt, established),
       failed: (end) => this.#attemptFailed(connection, attempt, attempt.failure ?? dialFailureOf(end)),
       ended: this.#end.ended,
       gone: () => this.#attempts.delete(connection),
@@ -266,7 +261,8 @@ class Dial {
   }
 
   // t[impl dial.pinned]
-  #established(attempt: Attempt, connection: CarriedConnection, alpn: string, fingerprint: string): void {
+  #established(attempt: Attempt, connection: CarriedConnection): void {
+    const { alpn, fingerprint } = connection;
     const target = this.#target;
     if (alpn !== target.alpn) {
       attempt.failure = { kind: 'tls', code: null, detail: `the peer did not agree to ${target.alpn}` };
@@ -287,7 +283,7 @@ class Dial {
       attempt.failure = { kind: 'refused', code: null, detail };
       return;
     }
-    this.#settle(connection);
+    this.settle(connection);
     this.#attempts.delete(connection);
     connection.admit(this.#core.limits.serverStreamsMax);
     this.#core.protocols.add(connection);

@@ -72,7 +72,7 @@ class SharedEndpoint implements Endpoint {
   readonly #dialler: Dialler;
   readonly #carriers: Carrier[] = [];
   readonly #listening: ListenAddress[] = [];
-  #missing: MissingCarrier[] = [];
+  missing: MissingCarrier[] = [];
   readonly #lookUps = new Set<(failure: DialFailure) => void>();
   readonly proxy: string | undefined;
   #closing: Promise<void> | null = null;
@@ -100,10 +100,6 @@ class SharedEndpoint implements Endpoint {
     return this.#core.identity.fingerprint;
   }
 
-  get missing(): readonly MissingCarrier[] {
-    return this.#missing;
-  }
-
   get narrowPaths(): readonly NarrowPath[] {
     return this.#dialler.narrowPaths.list();
   }
@@ -120,7 +116,7 @@ class SharedEndpoint implements Endpoint {
   async #startQuic(): Promise<void> {
     const loaded = await loadQuic();
     if (loaded.ok) this.#carriers.push(new loaded.value.QuicCarrier(this.#core, this.#gate));
-    else this.#missing.push({ carrier: 'quic', kind: 'unavailable', detail: loaded.reason });
+    else this.missing.push({ carrier: 'quic', kind: 'unavailable', detail: loaded.reason });
   }
 
   #startTcp(listens: boolean): void {
@@ -133,7 +129,7 @@ class SharedEndpoint implements Endpoint {
   }
 
   #nothingLeft(tcp: boolean): string {
-    const why = this.#missing[0]?.detail ?? 'QUIC is switched off';
+    const why = this.missing[0]?.detail ?? 'QUIC is switched off';
     return tcp ? why : `${why}, and so is TCP: switch one of them on`;
   }
 
@@ -154,7 +150,7 @@ class SharedEndpoint implements Endpoint {
           continue;
         }
         const detail = `${error.message}, and restart the node. Until then members that cannot use QUIC do not reach it there`;
-        this.#missing.push({ carrier: 'tcp', kind: 'port_taken', detail });
+        this.missing.push({ carrier: 'tcp', kind: 'port_taken', detail });
         return listening;
       }
     }
@@ -166,7 +162,7 @@ class SharedEndpoint implements Endpoint {
     // The system binds no wildcard while another socket has its port.
     await Promise.all(this.#carriers.map((carrier) => carrier.release(old)));
     if (this.#closing !== null) return;
-    this.#missing = this.#missing.filter(({ kind }) => kind !== 'port_taken');
+    this.missing = this.missing.filter(({ kind }) => kind !== 'port_taken');
     try {
       this.#listening[0] = await this.#listen(parseListenAddress(`${host}:${old.address.port}`));
     } catch (error) {

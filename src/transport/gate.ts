@@ -11,17 +11,13 @@ import type { Wire } from './wire.ts';
 const givesWay = { by: 'us', code: closeCodes.busy, reason: 'too many handshakes' } as const;
 
 export class Gate {
+  /** True once the endpoint stops: no handshake may begin any more. */
+  isClosed = false;
   readonly #core: EndpointCore;
   readonly #pending = new Set<CarriedConnection>();
-  #closed = false;
 
   constructor(core: EndpointCore) {
     this.#core = core;
-  }
-
-  /** True once the endpoint stops: no handshake may begin any more. */
-  get isClosed(): boolean {
-    return this.#closed;
   }
 
   /** Begins the handshake of a stranger. `isProven`: it was seen to receive at that host. */
@@ -39,9 +35,9 @@ export class Gate {
       direction: 'inbound',
       wire,
       handshakeTimeoutMs: core.limits.handshakeTimeoutMs,
-      established: (established, alpn, fingerprint) => {
+      established: (established) => {
         over();
-        this.#established(established, alpn, fingerprint);
+        this.#established(established);
       },
       failed: (end) => {
         over();
@@ -53,15 +49,15 @@ export class Gate {
   }
 
   close(): void {
-    this.#closed = true;
+    this.isClosed = true;
     for (const connection of [...this.#pending])
       connection.closeNow(closeCodes.shuttingDown, 'the node stops');
   }
 
   // t[impl trust.live-set]
-  #established(connection: CarriedConnection, alpn: string, fingerprint: string): void {
+  #established(connection: CarriedConnection): void {
     const { protocols } = this.#core;
-    const judged = protocols.judge(alpn, fingerprint, connection.address);
+    const judged = protocols.judge(connection.alpn, connection.fingerprint, connection.address);
     if ('refusal' in judged) {
       this.#core.refuse(judged.refusal.counter);
       connection.closeNow(judged.refusal.code, judged.refusal.reason);

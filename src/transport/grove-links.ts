@@ -2,7 +2,7 @@
  * The links of gossip: each is a connection with one client-initiated bidirectional stream and one JSON object a
  * line. The messages are defined in `src/protocol`.
  */
-import type { DialFailure, Link, LinkTransport, TrustVerdict } from '../ports/transport.ts';
+import type { Link, LinkTransport, TrustVerdict } from '../ports/transport.ts';
 import { closeCodes } from '../protocol/index.ts';
 import { dialableAddresses } from './dialable-addresses.ts';
 import { GroveLink, type LinkRenewal, type LinkSettings } from './grove-link.ts';
@@ -50,17 +50,56 @@ const linkRenewalDefault: LinkRenewal = { ageMsMax: 24 * 60 * 60_000, bytesMax: 
 
 export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions = {}): GroveLinks {
   const { timers = systemTimers, firstStreamMs = firstStreamMsDefault } = options;
-  const links = new LinkSet({
+  const settings: LinkSettings = {
     timers,
     closeGraceMs: options.closeGraceMs ?? closeGraceMsDefault,
     stallMs: options.stallMs ?? transportLimits.idleTimeoutMs,
     renewal: options.renewal ?? linkRenewalDefault,
-  });
+  };
+  const links = new Set<GroveLink>();
   let judge: (fingerprint: string, address?: string) => TrustVerdict = () => ({
     code: closeCodes.unauthorised,
     reason: 'not a member',
   });
   let listener: ((link: Link) => void) | null = null;
+
+  function makeLink(connection: Connection, stream: Stream): GroveLink {
+    const link: GroveLink = new GroveLink(connection, stream, settings, () => links.delete(link));
+    links.add(link);
+    return link;
+  }
+
+  function openStream(connection: Connection): GroveLink | null {
+    const stream = connection.openStream('bidirectional');
+    if (stream === null) {
+      connection.close(closeCodes.protocolError, 'no stream is allowed');
+      return null;
+    }
+    const link = makeLink(connection, stream);
+    connection.onStream((extra) => link.extraStream(extra));
+    return link;
+  }
+
+  // t[impl link.inbound]
+  /** An inbound link is there when its stream is: the client's first line opens it. */
+  function awaitStream(connection: Connection, found: (link: GroveLink) => void): void {
+    const timer = timers.setTimeout(() => {
+      connection.close(closeCodes.protocolError, 'no stream was opened in time');
+    }, firstStreamMs);
+    connection.onClosed(() => timers.clearTimeout(timer));
+    let link: GroveLink | null = null;
+    connection.onStream((stream) => {
+      timers.clearTimeout(timer);
+      if (link !== null) return link.extraStream(stream);
+      if (stream.kind === 'bidirectional') {
+        link = makeLink(connection, stream);
+        found(link);
+        return;
+      }
+      stream.reset(closeCodes.protocolError);
+      connection.close(closeCodes.protocolError, 'a bidirectional stream was expected');
+    });
+  }
 
   const registration = endpoint.register({
     alpn: groveAlpn,
@@ -69,7 +108,7 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     connectionsMaxFor: options.connectionsMaxFor,
     streamsPerConnectionMax,
     accept: (connection) =>
-      links.awaitStream(connection, firstStreamMs, (link) => {
+      awaitStream(connection, (link) => {
         if (listener === null) link.close(closeCodes.busy, 'not listening');
         else listener(link);
       }),
@@ -88,9 +127,9 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
         { alpn: groveAlpn, address, fingerprint },
         {
           connected: (connection) => {
-            const link = links.openStream(connection);
-            if (link === null) handler.failed(noStream(address));
-            else handler.connected(link);
+            const link = openStream(connection);
+            if (link !== null) handler.connected(link);
+            else handler.failed({ kind: 'refused', code: null, detail: `${address} allows no stream` });
           },
           failed: (failure) => handler.failed(failure),
         },
@@ -109,72 +148,11 @@ export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions 
     // t[impl link.trust]
     setTrust: (next) => {
       judge = next;
-      links.settle((fingerprint) => judge(fingerprint) === null);
+      // Closes links at once that are closing and no longer trusted, with their original reason.
+      for (const link of links) if (judge(link.fingerprint) !== null) link.settle();
       registration.recheck();
     },
     linkCount: () => links.size,
     unregister: () => registration.unregister(),
   };
-}
-
-/** The open links, and how a connection becomes one. */
-class LinkSet {
-  readonly #settings: LinkSettings;
-  readonly #links = new Set<GroveLink>();
-
-  constructor(settings: LinkSettings) {
-    this.#settings = settings;
-  }
-
-  get size(): number {
-    return this.#links.size;
-  }
-
-  openStream(connection: Connection): GroveLink | null {
-    const stream = connection.openStream('bidirectional');
-    if (stream === null) {
-      connection.close(closeCodes.protocolError, 'no stream is allowed');
-      return null;
-    }
-    const link = this.#make(connection, stream);
-    connection.onStream((extra) => link.extraStream(extra));
-    return link;
-  }
-
-  // t[impl link.inbound]
-  /** An inbound link is there when its stream is: the client's first line opens it. */
-  awaitStream(connection: Connection, withinMs: number, found: (link: GroveLink) => void): void {
-    const { timers } = this.#settings;
-    const timer = timers.setTimeout(() => {
-      connection.close(closeCodes.protocolError, 'no stream was opened in time');
-    }, withinMs);
-    connection.onClosed(() => timers.clearTimeout(timer));
-    let link: GroveLink | null = null;
-    connection.onStream((stream) => {
-      timers.clearTimeout(timer);
-      if (link !== null) return link.extraStream(stream);
-      if (stream.kind === 'bidirectional') {
-        link = this.#make(connection, stream);
-        found(link);
-        return;
-      }
-      stream.reset(closeCodes.protocolError);
-      connection.close(closeCodes.protocolError, 'a bidirectional stream was expected');
-    });
-  }
-
-  /** Closes links at once that are closing and no longer trusted, with their original reason. */
-  settle(isTrusted: (fingerprint: string) => boolean): void {
-    for (const link of this.#links) if (!isTrusted(link.fingerprint)) link.settle();
-  }
-
-  #make(connection: Connection, stream: Stream): GroveLink {
-    const link: GroveLink = new GroveLink(connection, stream, this.#settings, () => this.#links.delete(link));
-    this.#links.add(link);
-    return link;
-  }
-}
-
-function noStream(address: string): DialFailure {
-  return { kind: 'refused', code: null, detail: `${address} allows no stream` };
 }

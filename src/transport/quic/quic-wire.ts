@@ -35,6 +35,7 @@ export class QuicWire implements Wire, StreamWire {
   readonly streams: StreamWire = this;
   readonly carrier = 'quic';
   readonly address: string;
+  heldBytes = 0;
   #options: QuicWireOptions;
   readonly #native: NativeConnection;
   readonly #receiveInfo: NativeReceiveInfo;
@@ -45,7 +46,6 @@ export class QuicWire implements Wire, StreamWire {
   #events: WireEvents | null = null;
   /** Sending a delayed acknowledgement failed. The next round throws the error, which closes the connection. */
   #failure: { readonly error: unknown } | null = null;
-  #heldBytes = 0;
   #heardAt: number;
   #isSilent = false;
   #hasStreamData = false;
@@ -75,10 +75,6 @@ export class QuicWire implements Wire, StreamWire {
       this.#options = { ...this.#options, socket: to, remote: to.remote(remote.host, remote.port) };
   }
 
-  get heldBytes(): number {
-    return this.#heldBytes;
-  }
-
   get dropsLongPackets(): boolean {
     return this.#long.areDropped;
   }
@@ -92,7 +88,7 @@ export class QuicWire implements Wire, StreamWire {
     try {
       const received = this.#native.streamRecv(id, into);
       if (received === null) return null;
-      this.#heldBytes = 0;
+      this.heldBytes = 0;
       this.#hasStreamData = true;
       return received;
     } catch (error) {
@@ -115,7 +111,7 @@ export class QuicWire implements Wire, StreamWire {
     this.#heardAt = timers.monotonicMs();
     this.#long.heard();
     // Only data fills a datagram, once the handshake is over.
-    if (datagram.length * 2 > limits.datagramBytesMax) this.#heldBytes += datagram.length;
+    if (datagram.length * 2 > limits.datagramBytesMax) this.heldBytes += datagram.length;
     // Quiche keeps a record of each acknowledgement until the peer confirms it, so a short datagram counts as a full one.
     this.#events.heard(Math.max(datagram.length, limits.datagramBytesMax));
     // t[impl flow.lone-datagram]

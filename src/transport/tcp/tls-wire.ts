@@ -7,12 +7,11 @@ import type { TLSSocket } from 'node:tls';
 import { errorCode } from '../../files/index.ts';
 import type { LinkClosed } from '../../ports/transport.ts';
 import { closeCodes, formatHostPort } from '../../protocol/index.ts';
-import type { Result } from '../../protocol/types.ts';
 import { keyOfHandshake } from '../certificate.ts';
 import { describeTransportError, encodeReason, printableReason, tlsAlertStart } from '../close-reasons.ts';
 import type { TransportLimits } from '../limits.ts';
 import type { TransportTimers } from '../timers.ts';
-import type { ProvenKey, Wire, WireEvents, WirePeer } from '../wire.ts';
+import type { Wire, WireEvents, WirePeer } from '../wire.ts';
 import { FrameSplitter, frame, frameKinds } from './frames.ts';
 import { ProxyError } from './proxy-tunnel.ts';
 import { TcpStreams } from './tcp-streams.ts';
@@ -305,12 +304,8 @@ export class TlsWire implements Wire {
 /** Who the peer is, as TLS proved it. */
 function peerOf(socket: TLSSocket): WirePeer {
   const alpn = socket.alpnProtocol || '';
-  return { alpn, key: keyOf(socket, alpn) };
-}
-
-function keyOf(socket: TLSSocket, alpn: string): Result<ProvenKey, string> {
-  if (alpn === '') return { ok: false, reason: 'no protocol was named (ALPN)' };
-  return keyOfHandshake(socket.isSessionReused(), socket.getPeerX509Certificate()?.raw);
+  if (alpn === '') return { alpn, key: { ok: false, reason: 'no protocol was named (ALPN)' } };
+  return { alpn, key: keyOfHandshake(socket.isSessionReused(), socket.getPeerX509Certificate()?.raw) };
 }
 
 /** TLS alerts for our own errors, so that both ends and both carriers report the same reason. */
