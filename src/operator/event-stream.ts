@@ -2,7 +2,6 @@
 
 import type { GroveSystem } from '../../actors/index.ts';
 import type { EventDelivery } from '../ports/index.ts';
-import type { StoredEvent } from '../ports/store.ts';
 import type { Connection } from '../transport/types.ts';
 import { whoAsked } from './who-asked.ts';
 
@@ -73,13 +72,9 @@ function eventLine(delivery: Exclude<EventDelivery, { kind: 'caught-up' }>): Uin
   const { id, type, timestamp, actor: asked, data } = delivery.event;
   const { actor, user } = whoAsked(asked ?? null);
   const by = { ...(actor === null ? {} : { actor }), ...(user === null ? {} : { user }) };
-  return line({ id, type, timestamp, ...by, ...without(data) });
-}
-
-/** Data may not pass itself off as one of the fixed fields. */
-function without(data: StoredEvent['data']): object {
+  // Data may not pass itself off as one of the fixed fields.
   const { id: _id, type: _type, timestamp: _timestamp, actor: _actor, user: _user, ...rest } = data;
-  return rest;
+  return line({ id, type, timestamp, ...by, ...rest });
 }
 
 function line(value: object): Uint8Array {

@@ -57,10 +57,6 @@ const lookEveryMs = 50;
 
 // g[impl terms.heard]
 /** `grove join` can answer on the member before its first link is made. */
-export function isHeardSoon(parts: NodeView, fingerprint: string): Promise<boolean> {
-  return isTrueSoon(parts, () => wasHeard(parts, fingerprint));
-}
-
 export async function isTrueSoon(
   { clock }: NodeView,
   isTrue: (waitedMs: number) => boolean,

@@ -16,7 +16,7 @@ import {
   withLevels,
 } from '../protocol/index.ts';
 import type { Change, Payload, Refusal, Secret } from '../protocol/types.ts';
-import { wantedVersion } from './grove-view.ts';
+import { currentPayload } from './grove-view.ts';
 import type { Changed, SecretAdvice } from './results.ts';
 import type { ServedNode } from './served-node.ts';
 
@@ -28,10 +28,10 @@ export function watchReaders(
   node: ServedNode,
   change: Change,
 ): (after?: Payload | null) => Omit<Changed, 'seq'> {
-  const before = change.kind === 'settings' || change.kind === 'trial' ? null : payloadInForce(node);
+  const before = change.kind === 'settings' || change.kind === 'trial' ? null : currentPayload(node);
   // After a hand-over this node may be a follower already, whose status has no such advice.
   const forNext = before === null ? [] : forNextLeader(node, change, before);
-  return (after = payloadInForce(node)) => {
+  return (after = currentPayload(node)) => {
     if (before === null || after === null || secretsByKey(before).size === 0) return {};
     const advice = [
       ...ofRemoved(node, before, after),
@@ -44,11 +44,6 @@ export function watchReaders(
       ...(advice.length === 0 ? {} : ({ secret_advice: advice } satisfies Partial<Changed>)),
     };
   };
-}
-
-function payloadInForce(node: ServedNode): Payload | null {
-  const current = wantedVersion(node);
-  return current.ok ? current.value : null;
 }
 
 // g[impl secret.new-readers]
@@ -85,7 +80,7 @@ export function describeReaderChanges(
 
 /** No operator is there when a machine enrols, so the answer to a new token names the secrets that the machine will read. */
 export function tokenNotes(node: ServedNode, groups: readonly string[]): readonly string[] {
-  const current = payloadInForce(node);
+  const current = currentPayload(node);
   if (current === null) return [];
   const machine = { fp: '0'.repeat(64), label: 'Every machine with this token' };
   const joined = editedGroups(current.groups, joining(machine.fp, groups));

@@ -24,7 +24,8 @@ import { connectOver, parseAnswer } from '../client.ts';
 import { NotOfferedError, OperatorError, OwnAddressError } from '../operator-error.ts';
 import { enrolmentLimits } from './limits.ts';
 import { passingAlpn } from './passing-member.ts';
-import { enrolMethod, enrolmentAlpn } from './server.ts';
+import { enrolMethod } from './requests.ts';
+import { enrolmentAlpn } from './server.ts';
 
 export interface Enrolled {
   readonly label: string;
@@ -85,9 +86,16 @@ export async function askToEnrol(options: AskOptions): Promise<Result<Enrolled, 
 /** The leader's answer, or why an address gave none. Null: this machine cannot seal a request. */
 type Asked = Result<Enrolled, EnrolmentFailure> | OperatorError | null;
 
+/** The secret is sent only after the leader proved its key. */
 async function askLeader(address: string, options: AskOptions): Promise<Asked> {
+  const { endpoint, token } = options;
+  const fingerprint = token.invite.leader_fp;
   try {
-    return outcomeOf(await askAt(address, options), address, options);
+    const client = await connectOver({ endpoint, address, fingerprint, alpn: enrolmentAlpn });
+    using opened = new DisposableStack();
+    opened.defer(() => client.close());
+    const answer = await client.request(enrolMethod, paramsOf(options));
+    return outcomeOf({ answer, fingerprint }, address, options);
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error;
     if (error.failure === 'unauthorized') return gateIsShut;
@@ -152,16 +160,6 @@ async function whoIsAt(address: string, { endpoint, token }: AskOptions): Promis
     if (!(error instanceof OperatorError)) throw error;
     return error.failure === 'unauthorized' ? 'leader' : error;
   }
-}
-
-/** Throws `OperatorError` when there is no answer. The secret is sent only after the leader proved its key. */
-async function askAt(address: string, options: AskOptions): Promise<Answered> {
-  const { endpoint, token } = options;
-  const fingerprint = token.invite.leader_fp;
-  const client = await connectOver({ endpoint, address, fingerprint, alpn: enrolmentAlpn });
-  using opened = new DisposableStack();
-  opened.defer(() => client.close());
-  return { answer: await client.request(enrolMethod, paramsOf(options)), fingerprint };
 }
 
 // g[impl enrolment.sealed] g[impl enrolment.any-hub]

@@ -58,14 +58,13 @@ export const revokeMethods = {
       let answer: Revoked = { seq: status.current_seq, members_count: status.members_count };
       // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
       if (recovery !== undefined && mayRecover) {
-        const objections = stranding;
         const recovered = await change(
           call,
           { kind: 'take-over', recovery },
           options,
           numbered,
           [],
-          objections,
+          stranding,
         );
         if (!recovered.ok) return recovered;
         answer = { ...answer, ...recovered.value, recovered: true };
@@ -91,13 +90,14 @@ export const revokeMethods = {
       const revoked = describeRevoked(call, current.value, keys);
       const dropped = droppedNotes(revoked, current.value.seq);
       const notes = [...(answer.notes ?? []), ...dropped];
+      const leading = leadingKeys(call.node).find(({ fingerprint }) => fingerprint === keys[0]?.fingerprint);
       return {
         ok: true,
         value: {
           ...answer,
           ...(others.length + dropped.length > 0 && { revoked }),
           ...(notes.length > 0 && { notes }),
-          ...whatRemains(call, keys[0]?.fingerprint),
+          ...(leading && { can_still_lead: leading.why, is_destroyed: leading.is_destroyed }),
         },
       };
     },
@@ -208,12 +208,4 @@ function droppedNotes(revoked: readonly RevokedMember[], seq: number): readonly 
     ...more,
     `If a new machine needs them, \`export --seq ${seq}\` prints the groups and plain values.`,
   ];
-}
-
-/** Whether a revoked member's key can still lead. Both fields are absent for a key that cannot. */
-function whatRemains({ node }: MethodCall, fingerprint: string | undefined) {
-  const key = leadingKeys(node).find((known) => known.fingerprint === fingerprint);
-  return {
-    ...(key === undefined ? {} : { can_still_lead: key.why, is_destroyed: key.is_destroyed }),
-  };
 }

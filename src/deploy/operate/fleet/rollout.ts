@@ -37,7 +37,7 @@ import {
   orderedTroubles,
   outcomeOf,
   revertInstead,
-  troubleWords,
+  troubleReason,
 } from '../../rules.ts';
 import type { MemberStatus, Rollout, RolloutCounts, RolloutSentence } from '../contract/rollout-results.ts';
 import { type ReportedApp, stepBack } from '../words/app-advice.ts';
@@ -294,7 +294,7 @@ function memberStatusOf(scene: Scene, member: JudgedMember, { isHere = false } =
     apps: heard?.report.apps ?? null,
     troubles: troubles.map((trouble) => ({
       ...trouble,
-      text: troubleWords(trouble).reason,
+      text: troubleReason(trouble).reason,
       ...causeField(causes, trouble.app),
     })),
     program: details?.program ?? null,

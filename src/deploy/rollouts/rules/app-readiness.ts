@@ -8,10 +8,8 @@ import { hasFeature, type ReportFacts } from '../../../protocol/index.ts';
 type Report = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
 type Heard = { readonly report: Report; readonly heardMs: number; readonly sinceMs: number } | null;
 
-type AppObstacle = 'no-signers';
-
 /** Null when a report says that its author can run signed apps. */
-export function appObstacle(report: Report | undefined): AppObstacle | null {
+export function appObstacle(report: Report | undefined): 'no-signers' | null {
   return hasFeature(report, 'signed-apps') ? null : 'no-signers';
 }
 
@@ -25,8 +23,4 @@ export function cannotRunAny(
     names.some((name) => assigned.includes(name)) &&
     appObstacle(heard?.report) !== null
   );
-}
-
-export function isAppObstacle(cause: string | null): cause is AppObstacle {
-  return cause === 'no-signers';
 }

@@ -23,7 +23,7 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload, ReportFacts, VersionId } from '../../../protocol/types.ts';
 import { isWait, mayFollow } from '../../apps/rules/windows/window-waits.ts';
-import { appObstacle, cannotRunAny, isAppObstacle } from './app-readiness.ts';
+import { appObstacle, cannotRunAny } from './app-readiness.ts';
 import { blamesAny, type Outcome, outcomeOfApps, troublesOf, troublesWith } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { isRestartSkipped, mayHaveApp } from './member-requests.ts';
@@ -151,7 +151,7 @@ function hasConfirmed(
 ): boolean {
   const report = evidence.heard?.report;
   // Every other cause is a doubt about the report itself, such as a copied key or a program that does not understand the version.
-  const isDoubted = verdict.cause !== null && verdict.cause !== 'cut-off' && !isAppObstacle(verdict.cause);
+  const isDoubted = verdict.cause !== null && verdict.cause !== 'cut-off' && verdict.cause !== 'no-signers';
   if (cannotRunAny(evidence, names)) return false;
   if (report === undefined || report.seq < seq || isDoubted || evidence.lacksKey) return false;
   if (refusesFollower(fp, report, names, now)) return false;
