@@ -8,16 +8,6 @@ import type { Timers } from './timers.ts';
 
 export type BodyFailure = 'too_large' | 'too_slow' | 'aborted';
 
-export interface Body {
-  /** All bytes that the other side sent, or the reason why some are missing. */
-  readonly received: Promise<Result<Uint8Array, BodyFailure>>;
-  /**
-   * Queues everything, waiting for room as needed, and finishes our side. False: the stream broke off
-   * or took too long. A peer that has not finished its side after another `deadlineMs` is reset.
-   */
-  send(bytes: Uint8Array, deadlineMs: number): Promise<boolean>;
-}
-
 export interface BodyOptions {
   readonly bytesMax: number;
   readonly deadlineMs: number;
@@ -28,11 +18,8 @@ export interface BodyOptions {
  * Opens `stream`. After `received` has settled, whatever else arrives is thrown away, so that the answer to an
  * oversized request still reaches a client that is busy sending it.
  */
-export function openBody(stream: Stream, options: BodyOptions): Body {
-  return new StreamBody(stream, options);
-}
-
-class StreamBody implements Body {
+export class Body {
+  /** All bytes that the other side sent, or the reason why some are missing. */
   readonly received: Promise<Result<Uint8Array, BodyFailure>>;
   readonly #stream: Stream;
   readonly #options: BodyOptions;
@@ -63,6 +50,10 @@ class StreamBody implements Body {
     });
   }
 
+  /**
+   * Queues everything, waiting for room as needed, and finishes our side. False: the stream broke off
+   * or took too long. A peer that has not finished its side after another `deadlineMs` is reset.
+   */
   async send(bytes: Uint8Array, deadlineMs: number): Promise<boolean> {
     const { timers } = this.#options;
     const timer = timers.setTimeout(() => {

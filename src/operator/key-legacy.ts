@@ -5,7 +5,6 @@
  * `authorized_keys`, and it ends by itself when its last token expires.
  */
 
-import type { Making } from '../ports/key-makings.ts';
 import type { Named } from '../text/index.ts';
 import type { EnrolmentService } from './enrolment/service.ts';
 import type { AuthorisedKeys } from './keys.ts';
@@ -27,15 +26,16 @@ export function noteMade(call: MethodCall, made: string): void {
   const maker = keys.find(key);
   if (maker === null || maker.source === 'local') return;
   const tokens = new Set(validTokens(call).map(({ id }) => id));
-  const working = makingsOf(call)
+  const working = call.keys.makings
+    .list()
     .filter((one) => tokens.has(one.made) || keys.find(one.made) !== null)
     .filter((one) => one.made !== made || one.fingerprint !== key);
-  keys.makings?.replace([...working, { made, fingerprint: key, label: maker.label }]);
+  keys.makings.replace([...working, { made, fingerprint: key, label: maker.label }]);
 }
 
 /** The key `spared` is left out of the legacy, with the keys and tokens that it made. */
 export function legacyOf(sources: Sources, maker: string, spared?: string): KeyLegacy {
-  const makings = makingsOf(sources);
+  const makings = sources.keys.makings.list();
   const reached = new Set([maker]);
   // The loop also visits the keys that it adds.
   for (const key of reached)
@@ -58,7 +58,7 @@ export function legacyOf(sources: Sources, maker: string, spared?: string): KeyL
 
 /** The revoked keys of which something still works. */
 export function revokedWithLegacy(sources: Sources): readonly RevokedKey[] {
-  const makers = new Map(makingsOf(sources).map(({ fingerprint, label }) => [fingerprint, label]));
+  const makers = new Map(sources.keys.makings.list().map(({ fingerprint, label }) => [fingerprint, label]));
   return [...makers]
     .filter(([fingerprint]) => sources.keys.find(fingerprint) === null)
     .map(([fingerprint, label]) => ({ fingerprint, label, ...legacyOf(sources, fingerprint) }))
@@ -73,14 +73,12 @@ export function hasAny({ keys, tokens }: KeyLegacy): boolean {
 export function dismissLegacy(call: MethodCall, digits: string): Named | null {
   const key = revokedWithLegacy(call).find(({ fingerprint }) => fingerprint.startsWith(digits));
   if (key === undefined) return null;
-  call.keys.makings?.replace(makingsOf(call).filter(({ fingerprint }) => fingerprint !== key.fingerprint));
+  call.keys.makings.replace(
+    call.keys.makings.list().filter(({ fingerprint }) => fingerprint !== key.fingerprint),
+  );
   const summary = `kept the keys and tokens that ${key.label} (${key.fingerprint}) made`;
   recordAudit(call.node, { method: '/grove/undone/dismiss', summary, actor: call.actor });
   return key;
-}
-
-function makingsOf({ keys }: Sources): readonly Making[] {
-  return keys.makings?.list() ?? [];
 }
 
 function validTokens({ enrolment }: Sources) {

@@ -9,25 +9,20 @@ export const knownHostsFileName = 'known_hosts';
 /** Some ten thousand nodes. */
 const knownHostsBytesMax = 1_048_576;
 
-export interface KnownHosts {
-  /** The fingerprint remembered for an address, or null. */
-  find(address: string): string | null;
-  /** Remembers it durably, in place of what was remembered for the address. Throws `OperatorError`, as `find` does. */
-  remember(address: string, fingerprint: string): void;
-}
-
 // i[impl hosts.file]
 /** Lines that are not an address and a fingerprint are left alone, byte for byte. */
-export function openKnownHosts(path: string): KnownHosts {
+export function openKnownHosts(path: string) {
   return {
-    find: (address) => {
+    /** The fingerprint remembered for an address, or null. */
+    find(address: string): string | null {
       for (const { text } of linesOf(read(path))) {
         const { host, fingerprint } = partsOf(text);
         if (host === address && isFingerprint(fingerprint)) return fingerprint;
       }
       return null;
     },
-    remember: (address, fingerprint) => {
+    /** Remembers it durably, in place of what was remembered for the address. Throws `OperatorError`, as `find` does. */
+    remember(address: string, fingerprint: string): void {
       const isOld = (line: string) => partsOf(line).host === address;
       write(path, editLines(read(path), isOld, [`${address} ${fingerprint}`]));
     },

@@ -1,35 +1,26 @@
 /** Every bound of the operator interface, in one place. */
 import { capacityBytesMax, historyVersionsMax, scaledBound } from '../protocol/index.ts';
 
-export interface OperatorLimits {
+export const operatorLimits = {
   /** Bytes of one request, at the default capacity. */
-  readonly requestBytesMax: number;
-  /** Bytes of one answer, as a client accepts it. */
-  readonly answerBytesMax: number;
-  /** Requests being read, worked on or answered, over all connections. */
-  readonly requestsInFlightMax: number;
-  /** A request must be complete this long after its stream opened. */
-  readonly requestDeadlineMs: number;
-  /** A client must have read its answer within this time. */
-  readonly answerDeadlineMs: number;
-  /** Operator connections at once. */
-  readonly connectionsMax: number;
-  /** Of one key: several command lines and a web page at once. */
-  readonly connectionsPerKeyMax: number;
-  /** Above `requestsInFlightMax`, so that one connection alone gets `server_busy` and not silence. */
-  readonly streamsPerConnectionMax: number;
-}
-
-export const operatorLimits: OperatorLimits = {
   requestBytesMax: 1_048_576,
+  /** Bytes of one answer, as a client accepts it. */
   answerBytesMax: 33_554_432,
+  /** Requests being read, worked on or answered, over all connections. */
   requestsInFlightMax: 64,
+  /** A request must be complete this long after its stream opened. */
   requestDeadlineMs: 10_000,
+  /** A client must have read its answer within this time. */
   answerDeadlineMs: 30_000,
+  /** Operator connections at once. */
   connectionsMax: 64,
+  /** Of one key: several command lines and a web page at once. */
   connectionsPerKeyMax: 32,
+  /** Above `requestsInFlightMax`, so that one connection alone gets `server_busy` and not silence. */
   streamsPerConnectionMax: 80,
 };
+
+export type OperatorLimits = Readonly<typeof operatorLimits>;
 
 // g[impl capacity.bounds]
 /** The limits in a grove with this capacity: one request can set all that fits into a version. */

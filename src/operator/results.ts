@@ -122,11 +122,7 @@ export interface AfterRemoval {
 
 /** The keys and tokens that an operator key has created, directly or through the listed keys. */
 export interface KeyLegacy {
-  readonly keys: readonly {
-    readonly fingerprint: string;
-    readonly label: string;
-    readonly role: OperatorRole;
-  }[];
+  readonly keys: readonly (NamedMember & { readonly role: OperatorRole })[];
   /** `admitted`: the labels with which machines have joined by this token. */
   readonly tokens: readonly {
     readonly id: string;

@@ -15,13 +15,12 @@ import type { NodeControl } from '../../src/library/checked-control.ts';
 import { controlOf } from '../../src/library/checked-control.ts';
 import type { PeerStatus } from '../../src/operator/index.ts';
 import {
-  type AuthorisedKeys,
+  AuthorisedKeys,
   type ClosableOperatorClient,
   connectOperator,
   ensureLocalOperatorKey,
   type OperatorLimits,
   type OperatorServer,
-  openAuthorisedKeys,
   readLocalOperatorKey,
   serveOperators,
   type Timers,
@@ -95,7 +94,7 @@ export async function startNode(options: NodeOptions = {}): Promise<OperatorNode
     ...(options.blocks && { blocks: options.blocks }),
   });
   let nodes = 1;
-  const keys = openAuthorisedKeys({
+  const keys = new AuthorisedKeys({
     dataDirectory: directory,
     store: own.store.operatorKeys,
     localFingerprint: ensureLocalOperatorKey(directory),

@@ -3,7 +3,7 @@ import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { keysFileName, openAuthorisedKeys } from '../../src/operator/keys.ts';
+import { AuthorisedKeys, keysFileName } from '../../src/operator/keys.ts';
 import { narrowedMs, otherChangesMax } from '../../src/operator/keys-watch.ts';
 import { backgroundTimers } from '../../src/operator/timers.ts';
 
@@ -20,7 +20,7 @@ async function openBusy(text: string | null, meanwhile: (path: string) => void =
   const narrowing = new Promise<() => void>((resolve) => {
     narrowed = resolve;
   });
-  const keys = openAuthorisedKeys({
+  const keys = new AuthorisedKeys({
     dataDirectory,
     store: {
       list: () => [],

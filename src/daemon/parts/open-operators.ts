@@ -7,8 +7,8 @@ import type { DeployNodeStore } from '../../deploy/store/index.ts';
 import { ownHostname } from '../../files/index.ts';
 import type { FeedBroadcaster } from '../../inspector/index.ts';
 import {
+  AuthorisedKeys,
   type OperatorServer,
-  openAuthorisedKeys,
   type Problem,
   packageVersion,
   refuse,
@@ -53,7 +53,7 @@ export function openOperators(options: NodeOptions, parts: OperatorParts, opened
   const { endpoint, signer } = network;
   const { system, transport, apps } = running;
   const keys = opened.add(
-    openAuthorisedKeys({
+    new AuthorisedKeys({
       dataDirectory: dataDir,
       store: store.operatorKeys,
       localFingerprint: keepLocalKey(dataDir, store.care, log),

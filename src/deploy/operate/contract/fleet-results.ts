@@ -1,14 +1,9 @@
 /** What the members' reports say about their apps. */
 
-import type { ValueSource } from '../../../operator/settings/types.ts';
+import type { NamedMember, ValueSource } from '../../../operator/settings/types.ts';
 import type { FetchProgress, NextSteps, ShownSigners } from '../../../protocol/index.ts';
 import type { FleetState } from '../../../text/fleet-words.ts';
 import type { ReleaseLog } from '../../rules.ts';
-
-interface Named {
-  readonly fingerprint: string;
-  readonly label: string;
-}
 
 /** A value that an app runs with. */
 export interface RunningValue {
@@ -130,7 +125,7 @@ export interface FleetApp {
   /** A place of the app has an earlier release to go back to. Absent for an app without releases. */
   readonly can_roll_back?: boolean;
   /** Worst first, from `members_offset` on and at most `members_limit`. */
-  readonly members: readonly (Named & MemberApp)[];
+  readonly members: readonly (NamedMember & MemberApp)[];
 }
 
 /** Members that are missing from the counts for one cause. */
@@ -141,7 +136,7 @@ export interface FleetGap {
   readonly text: string;
   readonly members_count: number;
   /** At most `members_limit`. */
-  readonly members: readonly Named[];
+  readonly members: readonly NamedMember[];
 }
 
 export interface Fleet {

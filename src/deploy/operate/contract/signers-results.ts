@@ -1,4 +1,6 @@
 /** Which signing keys the members trust, by their reports. */
+
+import type { NamedMember } from '../../../operator/settings/types.ts';
 import type { ShownSigners } from '../../../protocol/signers/reported-signers.ts';
 
 export interface NewestSigners extends ShownSigners {
@@ -8,9 +10,7 @@ export interface NewestSigners extends ShownSigners {
   readonly source: string;
 }
 
-export interface MemberSigners {
-  readonly fingerprint: string;
-  readonly label: string;
+export interface MemberSigners extends NamedMember {
   /**
    * `differs`: it trusts other keys than the newest list has. `unknown`: it has not reported its keys, or cannot read its
    * list. `current`: it trusts the keys of the newest list. `unordered`: no list has a serial number. `none`: it trusts no key.

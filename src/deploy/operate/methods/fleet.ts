@@ -3,7 +3,7 @@
 import * as z from 'zod';
 
 import { namingTheLeader } from '../../../operator/change.ts';
-import { findMember, recordAudit, result } from '../../../operator/index.ts';
+import { findMember, type NamedMember, recordAudit, result } from '../../../operator/index.ts';
 import { countSchema, nameSchema, paramNameSchema } from '../../../operator/schemas.ts';
 import { type Diagnosis, membersMax, nodeItself, refusalOf } from '../../../protocol/index.ts';
 import type { Refusal, Result } from '../../../protocol/types.ts';
@@ -27,10 +27,7 @@ export interface Diagnosed extends NodeDiagnosed {
   readonly app: string;
 }
 
-export interface NodeDiagnosed extends Diagnosis {
-  readonly fingerprint: string;
-  readonly label: string;
-}
+export interface NodeDiagnosed extends Diagnosis, NamedMember {}
 
 export const fleetMethods = {
   /** One member: its state, its apps, its addresses and its host name. */
