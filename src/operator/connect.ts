@@ -1,17 +1,10 @@
 /** Connecting from outside a node: an endpoint of one's own for one connection, and the probe of a node not met before. */
 
 import { ownInterfaces } from '../files/index.ts';
-import { closeCodes, parseAddress } from '../protocol/index.ts';
-import {
-  commandTimeouts,
-  createEndpoint,
-  createEphemeralIdentity,
-  type Identity,
-} from '../transport/index.ts';
+import { parseAddress } from '../protocol/index.ts';
+import { createEndpoint, createEphemeralIdentity, type Identity } from '../transport/index.ts';
 import type { Endpoint } from '../transport/types.ts';
-import { operatorAlpn } from './alpn.ts';
 import { type ConnectOptions, connectOver, type OperatorClient } from './client.ts';
-import { dialError } from './operator-error.ts';
 
 export interface ConnectOperatorOptions extends Omit<ConnectOptions, 'endpoint'> {
   /** The key to sign with. */
@@ -61,25 +54,13 @@ export async function probeFingerprint(address: string, timeoutMs?: number): Pro
     dialsOnly: true,
   });
   try {
-    return await capture(endpoint, address, timeoutMs);
+    const client = await connectOver({ endpoint, address, fingerprint: null, connectTimeoutMs: timeoutMs });
+    client.close();
+    await client.closed;
+    return client.fingerprint;
   } finally {
     await endpoint.close();
   }
-}
-
-function capture(endpoint: Endpoint, address: string, timeoutMs?: number): Promise<string> {
-  return new Promise((resolve, reject) => {
-    endpoint.dial(
-      { alpn: operatorAlpn, address, fingerprint: null, ...commandTimeouts(timeoutMs) },
-      {
-        connected: (connection) => {
-          connection.onClosed(() => resolve(connection.fingerprint));
-          connection.close(closeCodes.ok, '');
-        },
-        failed: (failure) => reject(dialError(address, failure)),
-      },
-    );
-  });
 }
 
 /**

@@ -1,16 +1,15 @@
 /** The newest payload of the leader that is dated in the future of this node's clock, and waits for its time. */
 
+import { whenStoreFails } from '../../actors/index.ts';
 import type { ParkedPayload } from '../ports/index.ts';
-import { StoreError } from '../store/index.ts';
 import type { NodeView } from './node-view.ts';
 
 /** Null also for an unreadable store, which is a problem of its own. */
 export function futurePayload({ store }: Pick<NodeView, 'store'>): ParkedPayload | null {
-  try {
-    const waiting = store.parked().filter(({ reason }) => reason === 'created_in_future');
-    return waiting.toSorted((left, right) => right.seq - left.seq)[0] ?? null;
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    return null;
-  }
+  const parked = whenStoreFails(
+    () => store.parked(),
+    () => [],
+  );
+  const waiting = parked.filter(({ reason }) => reason === 'created_in_future');
+  return waiting.toSorted((left, right) => right.seq - left.seq)[0] ?? null;
 }

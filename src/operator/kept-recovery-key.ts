@@ -5,7 +5,12 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { keyPlaceInHistory, recoveryKeyPlaceNote, storedKeyOrigin } from '../../actors/index.ts';
+import {
+  keyPlaceInHistory,
+  recoveryKeyPlaceNote,
+  storedKeyOrigin,
+  storeFailureOf,
+} from '../../actors/index.ts';
 import { createFileDurably, isCode, syncDirectory, writeReason } from '../files/index.ts';
 import {
   recoveryKeyFileName,
@@ -18,7 +23,6 @@ import {
   step,
 } from '../protocol/index.ts';
 import type { Change, Payload, Refusal, Result } from '../protocol/types.ts';
-import { StoreError } from '../store/index.ts';
 import { currentPayload } from './grove-view.ts';
 import type { NodeView } from './node-view.ts';
 
@@ -77,13 +81,9 @@ export function noteEarlierKeyPlace(
   parts: NodeView,
   log: { warn(fields: object, message: string): void },
 ): void {
-  try {
-    noteKeyPlaceOnce(parts);
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    // A full disk must not stop the start. The next start tries again.
-    log.warn({ detail: error.message }, 'the place of the recovery key could not be stored');
-  }
+  const detail = storeFailureOf(() => noteKeyPlaceOnce(parts));
+  // A full disk must not stop the start. The next start tries again.
+  if (detail !== null) log.warn({ detail }, 'the place of the recovery key could not be stored');
 }
 
 function noteKeyPlaceOnce(parts: NodeView): void {

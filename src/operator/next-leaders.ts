@@ -30,14 +30,12 @@ const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
 
 /** The grants of the payloads that the terms went on from. An earlier program did not note them when a term ended. */
 function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
-  const grants =
-    grantsBefore.get(payload) ??
+  return grantsBefore.getOrInsertComputed(payload, () =>
     (payload.terms ?? []).slice(1).flatMap(({ after }) => {
       const base = after === undefined ? null : store.payloadAt(after.seq);
       return base === null ? [] : grantedTermChains(payloadView(base.signed.payload));
-    });
-  grantsBefore.set(payload, grants);
-  return grants;
+    }),
+  );
 }
 
 // g[impl terms.heard]

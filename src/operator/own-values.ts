@@ -25,12 +25,8 @@ export function ownPayload(parts: OwnParts): Payload | null {
   const { system, store, ownFingerprint } = parts;
   const current = currentPayload(parts);
   if (current === null || isListed(system.membership?.members ?? [], ownFingerprint)) return current;
-  const kept =
-    keptPayloads.get(current) ??
-    lastListing(store, ownFingerprint)?.payload ??
-    withStoredValues(current, store);
-  keptPayloads.set(current, kept);
-  return kept;
+  const find = () => lastListing(store, ownFingerprint)?.payload ?? withStoredValues(current, store);
+  return keptPayloads.getOrInsertComputed(current, find);
 }
 
 /** For a history that has lost that version. The rows that apps follow still have the node's plain values. */

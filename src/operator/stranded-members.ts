@@ -59,13 +59,11 @@ export function refuseStrandingAll(
   const goneHubs = gone.filter(({ fingerprint }) => hubs.has(fingerprint));
   if (goneHubs.length === 0) return [];
   const lists = new Map<number, readonly string[] | null>();
-  const listedBy = (seq: number) => {
-    if (!lists.has(seq)) {
+  const listedBy = (seq: number) =>
+    lists.getOrInsertComputed(seq, () => {
       const version = wantedVersion(node, seq);
-      lists.set(seq, version.ok ? memberFingerprints(version.value) : null);
-    }
-    return lists.get(seq) ?? null;
-  };
+      return version.ok ? memberFingerprints(version.value) : null;
+    });
   const leaving = new Set(gone.map(({ fingerprint }) => fingerprint));
   const fleet = {
     peers: peers.value,

@@ -98,7 +98,8 @@ function mayHaveCertificate(place: Value): boolean {
 /** A chain begins with the site's certificate. A bundle of authorities often contains expired certificates, and still works. */
 function datesOf(text: string): Dates {
   const [first, ...others] = text.match(certificateBlock) ?? [];
-  const certificate = first === undefined ? null : parseCertificate(first);
+  // The service that reads a damaged certificate refuses it.
+  const certificate = first === undefined ? null : orElse(() => new X509Certificate(first), null);
   if (certificate === null) return never;
   // `openssl req -x509` marks a site's self-signed certificate as an authority.
   const isOfSite = !certificate.ca || (others.length === 0 && namesHost(certificate));
@@ -110,9 +111,4 @@ function datesOf(text: string): Dates {
 
 function namesHost({ subject, subjectAltName = '' }: X509Certificate): boolean {
   return /DNS:|IP Address:/.test(subjectAltName) || /^CN=[a-z0-9*.-]+$/m.test(subject);
-}
-
-/** Null for a damaged one, which the service that reads it refuses. */
-function parseCertificate(pem: string): X509Certificate | null {
-  return orElse(() => new X509Certificate(pem), null);
 }

@@ -2,25 +2,18 @@
 
 // g[impl enrolment.passed-bounds]
 /** Counts by the fingerprint of a peer, so a new link gives it no new allowance. */
-export class Allowance {
-  readonly #elapsedMs: () => number;
-  readonly #taken = new Map<string, number>();
-  readonly #perMinuteMax: number;
-  #sinceMs: number;
-
-  constructor(elapsedMs: () => number, perMinuteMax: number) {
-    this.#perMinuteMax = perMinuteMax;
-    this.#elapsedMs = elapsedMs;
-    this.#sinceMs = elapsedMs();
-  }
-
-  take(fingerprint: string): boolean {
-    if (this.#elapsedMs() - this.#sinceMs >= 60_000) {
-      this.#sinceMs = this.#elapsedMs();
-      this.#taken.clear();
-    }
-    const taken = (this.#taken.get(fingerprint) ?? 0) + 1;
-    this.#taken.set(fingerprint, taken);
-    return taken <= this.#perMinuteMax;
-  }
+export function allowanceOf(elapsedMs: () => number, perMinuteMax: number) {
+  const counts = new Map<string, number>();
+  let sinceMs = elapsedMs();
+  return {
+    take(fingerprint: string): boolean {
+      if (elapsedMs() - sinceMs >= 60_000) {
+        sinceMs = elapsedMs();
+        counts.clear();
+      }
+      const taken = (counts.get(fingerprint) ?? 0) + 1;
+      counts.set(fingerprint, taken);
+      return taken <= perMinuteMax;
+    },
+  };
 }

@@ -10,7 +10,7 @@ import {
 } from '../../protocol/index.ts';
 import type { Endpoint, Registration } from '../../transport/types.ts';
 import type { Timers } from '../timers.ts';
-import { Allowance } from './allowance.ts';
+import { allowanceOf } from './allowance.ts';
 import { enrolmentLimits } from './limits.ts';
 import type { Passing } from './passing-leader.ts';
 import { malformed, type Outcome, paramsOf, serveStranger, strangerLimits } from './requests.ts';
@@ -34,7 +34,7 @@ export function passEnrolmentsOn(options: MemberOptions): { close(): void } {
   const offers = new Map<EnrolmentPeer, number>();
   /** Requests that wait for the leader, by id. */
   const waiting = new Map<number, { readonly leader: EnrolmentPeer; settle(outcome: Outcome): void }>();
-  const knocks = new Allowance(elapsedMs, enrolmentLimits.knocksPerMinuteMax);
+  const knocks = allowanceOf(elapsedMs, enrolmentLimits.knocksPerMinuteMax);
   let requests = 0;
   let registration: Registration | null = null;
 

@@ -78,13 +78,11 @@ export function runningReleases(
     return [{ release, label: member.label, isOwn }];
   });
   return [...groupedBy(rows, ({ release, isOwn }) => `${release.digest} ${isOwn}`).values()]
-    .flatMap((alike) =>
-      alike.slice(0, 1).map(({ release, isOwn }) => ({
-        ...release,
-        members_count: alike.length,
-        members: alike.slice(0, labelsMax).map(({ label }) => label),
-        ...(isOwn && { is_own: true as const }),
-      })),
-    )
+    .map((alike) => ({
+      ...alike[0].release,
+      members_count: alike.length,
+      members: alike.slice(0, labelsMax).map(({ label }) => label),
+      ...(alike[0].isOwn && { is_own: true as const }),
+    }))
     .sort((left, right) => (right.seq ?? 0) - (left.seq ?? 0));
 }

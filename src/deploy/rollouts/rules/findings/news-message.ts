@@ -63,14 +63,12 @@ type Words<One> = (one: One, who: string, verb: 'is' | 'are') => string;
 /** Members of which the same is said share a line. */
 function linesOf<One extends Subject>(all: readonly One[], words: Words<One>): readonly Line[] {
   const groups = groupedBy(all, (one) => words(one, one.kind === 'member' ? '' : one.name, 'is'));
-  return [...groups.values()].flatMap((group) => {
+  return [...groups.values()].map((group): Line => {
     // Each finding of a removed member ends with the same words.
     const names = [...new Set(group.map(({ name }) => name))];
-    const text = (one: One) =>
-      names.length === 1
-        ? words(one, `${one.kind} ${one.name}`, 'is')
-        : `${words(one, `${names.length} members`, 'are')} (${someOf(names)})`;
-    return group.slice(0, 1).map((one): Line => [one.kind, `${text(one)}.`]);
+    const [one] = group;
+    if (names.length === 1) return [one.kind, `${words(one, `${one.kind} ${one.name}`, 'is')}.`];
+    return [one.kind, `${words(one, `${names.length} members`, 'are')} (${someOf(names)}).`];
   });
 }
 
