@@ -14,7 +14,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
   { keepsToken, ownNotes = [] }: { readonly keepsToken: boolean; readonly ownNotes?: readonly Wording[] },
   answer: Answer,
 ): Answer & AfterRemoval {
-  const { node, enrolment, actor } = call;
+  const { node, enrolment } = call;
   const notes: (Wording | string)[] = [...(answer.notes ?? []), ...ownNotes];
   const withdrawn: string[] = [];
   for (const { fingerprint, label } of removed) {
@@ -27,11 +27,7 @@ export function afterRemoval<Answer extends { readonly notes?: readonly string[]
         continue;
       }
       enrolment.service.withdraw(hash);
-      recordAudit(node, {
-        method: '/grove/token/withdraw',
-        summary: `enrolment token ${id} of ${label}`,
-        actor,
-      });
+      recordAudit(call, '/grove/token/withdraw', `enrolment token ${id} of ${label}`);
       withdrawn.push(id);
       notes.push(
         `The token ${id}, with which ${label} came, is withdrawn.${isValid ? ' Machines that are still to come need a new one.' : ''}`,

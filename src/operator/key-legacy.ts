@@ -77,7 +77,7 @@ export function dismissLegacy(call: MethodCall, digits: string): Named | null {
     call.keys.makings.list().filter(({ fingerprint }) => fingerprint !== key.fingerprint),
   );
   const summary = `kept the keys and tokens that ${key.label} (${key.fingerprint}) made`;
-  recordAudit(call.node, { method: '/grove/undone/dismiss', summary, actor: call.actor });
+  recordAudit(call, '/grove/undone/dismiss', summary);
   return key;
 }
 

@@ -17,8 +17,12 @@ export function whoAsked(asked: RequestActor | null) {
   return { actor, user };
 }
 
-export function recordAudit({ store, clock }: NodeView, entry: Omit<AuditEntry, 'at'>): void {
-  store.appendAudit({ at: formatTimestamp(clock.now()), ...entry });
+export function recordAudit(
+  { node, actor }: { readonly node: NodeView; readonly actor: RequestActor },
+  method: string,
+  summary: string,
+): void {
+  node.store.appendAudit({ at: formatTimestamp(node.clock.now()), actor, method, summary });
 }
 
 // g[impl run.recorded]

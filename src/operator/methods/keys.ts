@@ -57,11 +57,7 @@ export const keysMethods = {
       if (before === null || roles.indexOf(given) > roles.indexOf(before.role)) noteMade(call, fingerprint);
       call.node.keysChanged(call.keys);
       // i[impl keys.audit]
-      recordAudit(call.node, {
-        method: '/keys/authorise',
-        summary: `authorised ${label} (${fingerprint}) with the role ${given}`,
-        actor: call.actor,
-      });
+      recordAudit(call, '/keys/authorise', `authorised ${label} (${fingerprint}) with the role ${given}`);
       return answer;
     },
   }),
@@ -96,13 +92,12 @@ export const keysMethods = {
   '/keys/confirm': method({
     role: 'admin',
     result: result<{ readonly confirmed: readonly NamedMember[] }>(),
-    run: ({ keys, node, actor }) => {
+    run: (call) => {
+      const { keys } = call;
       const confirmed = keys.unconfirmed().map(({ fingerprint, label }) => ({ fingerprint, label }));
       keys.confirm();
-      if (confirmed.length > 0) {
-        const summary = `confirmed the keys of a restored backup: ${confirmed.length}`;
-        recordAudit(node, { method: '/keys/confirm', summary, actor });
-      }
+      if (confirmed.length > 0)
+        recordAudit(call, '/keys/confirm', `confirmed the keys of a restored backup: ${confirmed.length}`);
       return { ok: true, value: { confirmed } };
     },
   }),
@@ -112,22 +107,18 @@ function revokeKey(call: MethodCall, fingerprint: string): Result<unknown, Refus
   const revoked = call.keys.revoke(fingerprint);
   if (!revoked.ok) return revoked;
   call.node.keysChanged(call.keys);
-  recordAudit(call.node, {
-    method: '/keys/revoke',
-    summary: `revoked ${revoked.value.label} (${fingerprint})`,
-    actor: call.actor,
-  });
+  recordAudit(call, '/keys/revoke', `revoked ${revoked.value.label} (${fingerprint})`);
   call.recheckTrust();
   return revoked;
 }
 
 // i[impl keys.legacy]
 function endLegacy(call: MethodCall, legacy: KeyLegacy): Result<KeyLegacy, Refusal> {
-  const { node, enrolment, actor } = call;
+  const { enrolment } = call;
   for (const { id, hash } of enrolment.service.ids()) {
     if (!legacy.tokens.some((token) => token.id === id)) continue;
     enrolment.service.withdraw(hash);
-    recordAudit(node, { method: '/grove/token/withdraw', summary: `enrolment token ${id}`, actor });
+    recordAudit(call, '/grove/token/withdraw', `enrolment token ${id}`);
   }
   if (legacy.tokens.length > 0) enrolment.server.open();
   for (const { fingerprint } of legacy.keys) {

@@ -146,15 +146,11 @@ function findRemovedKey({ node }: MethodCall, name: string, otherwise: Found): F
   return found.ok || found.reason.code !== 'not_found' ? found : otherwise;
 }
 
-function noteDestroyed({ node, actor }: MethodCall, keys: readonly Named[]): void {
-  const leading = new Set(leadingKeys(node).map(({ fingerprint }) => fingerprint));
+function noteDestroyed(call: MethodCall, keys: readonly Named[]): void {
+  const leading = new Set(leadingKeys(call.node).map(({ fingerprint }) => fingerprint));
   for (const { fingerprint, label } of keys.filter((key) => leading.has(key.fingerprint))) {
-    node.store.markDestroyed(fingerprint);
-    recordAudit(node, {
-      method: '/grove/revoke',
-      summary: `the machine ${label} (${fingerprint}) is destroyed`,
-      actor,
-    });
+    call.node.store.markDestroyed(fingerprint);
+    recordAudit(call, '/grove/revoke', `the machine ${label} (${fingerprint}) is destroyed`);
   }
 }
 

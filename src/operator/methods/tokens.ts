@@ -43,8 +43,7 @@ export const tokenMethods = {
       }
       service.withdraw(found.hash);
       server.open();
-      const summary = `enrolment token ${found.id}`;
-      recordAudit(call.node, { method: '/grove/token/withdraw', summary, actor: call.actor });
+      recordAudit(call, '/grove/token/withdraw', `enrolment token ${found.id}`);
       return { ok: true, value: { id: found.id } };
     },
   }),

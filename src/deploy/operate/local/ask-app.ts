@@ -41,7 +41,7 @@ export async function askApp(
     const hasEnded = ask.what === 'remove' && apps.app(app) === null && apps.assignments.dropLeftValues(app);
     const outcome: SettledRequest = hasEnded ? { ok: true, value: {} } : await request(node, app, ask, actor);
     if (!outcome.ok) return outcome;
-    recordAudit(node, { actor, method: `app.${ask.what}`, summary: summaryOfAsk(app, ask) });
+    recordAudit({ node, actor }, `app.${ask.what}`, summaryOfAsk(app, ask));
     // g[impl healing.before-answer]
     // Skip the recovery file for the node's own requests: it applies a directory of definitions at each start, which would cost a
     // write per file.

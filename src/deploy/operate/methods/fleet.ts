@@ -99,13 +99,12 @@ export const fleetMethods = {
 };
 
 async function diagnose(call: DeployCall, app: string, on: string): Promise<Result<NodeDiagnosed, Refusal>> {
-  const { node, actor } = call;
-  const found = findMember(node, on);
+  const found = findMember(call.node, on);
   if (!found.ok) return found;
   const { fingerprint, label } = found.value;
   const summary = `diagnose ${app === nodeItself ? 'the node' : app} on ${label} (${fingerprint})`;
-  recordAudit(node, { method: 'diagnose', summary, actor });
-  const diagnosis = await diagnoseMember(node, fingerprint, app);
+  recordAudit(call, 'diagnose', summary);
+  const diagnosis = await diagnoseMember(call.node, fingerprint, app);
   if (!diagnosis.ok) return namingTheLeader(call, diagnosis);
   return { ok: true, value: { fingerprint, label, ...diagnosis.value } };
 }

@@ -127,7 +127,7 @@ export const joinMethods = {
       const { id, expires_at } = created.value;
       noteMade(call, id);
       const summary = `enrolment token ${id} for ${uses}, until ${expires_at}${groups.length === 0 ? '' : `, into ${groups.join(', ')}`}`;
-      recordAudit(call.node, { method: '/grove/token/create', summary, actor: call.actor });
+      recordAudit(call, '/grove/token/create', summary);
       const line = joinLine(created.value.token, list);
       return { ok: true, value: { ...created.value, line, ...(notes.length > 0 && { notes }) } };
     },

@@ -97,7 +97,7 @@ export const runMethods = {
       }),
     result: result<PassedTurn>(),
     run: async (call, { order, key, ...turn }) => {
-      const { node, actor } = call;
+      const { node } = call;
       const read = readRunOrder(order);
       const member = fingerprintOfKey(key);
       if (read?.members[member] === undefined || turn.route.at(-1) !== member)
@@ -111,7 +111,7 @@ export const runMethods = {
         });
         // `auditSummaryFor` keeps the first line for admins.
         const summary = `${read.words}\n${read.outline}, on ${labels.join(', ')}`;
-        recordAudit(node, { method: 'run', summary, actor });
+        recordAudit(call, 'run', summary);
         if (audited.push(read.digest) > auditedOrdersMax) audited.shift();
       }
       const passed = await pass(call, { ...turn, turn: runTurns.order, body: order }, key);
