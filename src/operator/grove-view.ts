@@ -9,6 +9,7 @@ import type { NodeView } from './node-view.ts';
 import type { StoredPayload } from './results.ts';
 import type { GroveState } from './served-node.ts';
 import type { NamedMember } from './settings/types.ts';
+import { namedMember } from './settings/views.ts';
 
 type View = Pick<NodeView, 'system'>;
 
@@ -71,6 +72,13 @@ export function wantedVersion(node: NodeView, seq?: number | string): Result<Pay
   return stored.ok ? { ok: true, value: payloadView(stored.value.signed.payload) } : stored;
 }
 
+/** The version in force, refused on a node that does not lead. */
+export function ledVersion(node: NodeView): Result<Payload, Refusal> {
+  const current = wantedVersion(node);
+  const leader = current.ok ? current.value.leader_fp : node.ownFingerprint;
+  return leader === node.ownFingerprint ? current : refusalOf('not-leader', leader);
+}
+
 /** Like `wantedVersion`, as it was signed. */
 export function signedPayloadOf(
   { system, store }: NodeView,
@@ -87,4 +95,9 @@ export function signedPayloadOf(
 export function namedMembers(node: View): Result<readonly NamedMember[], Refusal> {
   const members = currentPayload(node)?.members.map(({ fp, label }) => ({ fingerprint: fp, label }));
   return members === undefined ? refusalOf('no-grove') : { ok: true, value: members };
+}
+
+/** A member's label in the version in force, or else the beginning of its fingerprint. */
+export function memberName(node: View, fingerprint: string): string {
+  return namedMember(currentPayload(node) ?? { members: [] }, fingerprint).label;
 }

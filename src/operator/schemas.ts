@@ -15,25 +15,24 @@ import {
 import { fingerprintProblem, isTimeZone, plainFingerprint, plainLabel } from '../text/index.ts';
 import { newcomerGroupsMax } from './limits.ts';
 
+/** For `superRefine`: refuses a text in the words of `problemOf`. */
+function refusing(problemOf: (text: string) => string | null) {
+  return (text: string, context: z.RefinementCtx): void => {
+    const problem = problemOf(text);
+    if (problem !== null) context.addIssue({ code: 'custom', message: problem });
+  };
+}
+
 /** A whole fingerprint: invitations, new operator keys and pinned leaders need all 64 digits. */
 export const fingerprintSchema = z
   .string()
-  .superRefine((text, context) => {
-    const problem = fingerprintProblem(text);
-    if (problem !== null) context.addIssue({ code: 'custom', message: problem });
-  })
+  .superRefine(refusing(fingerprintProblem))
   .transform(plainFingerprint);
 
 /** What an operator calls a member or an operator key that the node knows: see `findByName`. */
 export const nameSchema = z.string().max(256);
 
-export const labelSchema = z
-  .string()
-  .transform(plainLabel)
-  .superRefine((label, context) => {
-    const problem = labelProblem(label);
-    if (problem !== null) context.addIssue({ code: 'custom', message: problem });
-  });
+export const labelSchema = z.string().transform(plainLabel).superRefine(refusing(labelProblem));
 
 /** The groups that a new member joins. */
 export const groupsSchema = z.array(labelSchema).max(newcomerGroupsMax);
@@ -42,10 +41,7 @@ export const groupsSchema = z.array(labelSchema).max(newcomerGroupsMax);
 export const peerAddressSchema = z
   .string()
   .max(namedAddressCharactersMax + 1, 'is too long for an address')
-  .superRefine((text, context) => {
-    const problem = peerAddressProblem(text);
-    if (problem !== null) context.addIssue({ code: 'custom', message: problem });
-  })
+  .superRefine(refusing(peerAddressProblem))
   .transform((text) => normalisePeerAddress(text) ?? text);
 
 export const paramNameSchema = z.string().overwrite(unprefixedName).refine(isName, `must be ${nameRule}`);

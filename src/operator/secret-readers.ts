@@ -7,6 +7,7 @@ import {
   gainedReaders,
   isSealed,
   joining,
+  leaderAndStandbys,
   levelSecrets,
   lostReaders,
   newSecrets,
@@ -166,8 +167,8 @@ function exposedInStatus(
 /** The payload does not tell a named reader from a former leader or standby, so only the operator can drop one. */
 function ofFormerLeaders(change: Change, before: Payload, after: Payload): readonly SecretAdvice[] {
   const nextLeader = change.kind === 'hand-over' ? change.fp : after.leader_fp;
-  const staying = [nextLeader, ...standbysOf(after)];
-  const former = [before.leader_fp, ...standbysOf(before)].filter((fp) => !staying.includes(fp));
+  const staying = [nextLeader, ...(after.standby ?? []).map(({ leader_fp }) => leader_fp)];
+  const former = leaderAndStandbys(before).filter((fp) => !staying.includes(fp));
   const secrets = secretsOf(after).filter((secret) => former.some((fp) => isReader(secret, fp)));
   if (secrets.length === 0) return [];
   const labels = new Map(after.members.map(({ fp, label }) => [fp, label]));
@@ -184,10 +185,6 @@ function ofFormerLeaders(change: Change, before: Payload, after: Payload): reado
   const names = secrets.map(({ name }) => name).join(', ');
   const message = `${who.join(', ')} can still read ${names}, new values too. Unless that is meant, set new values for the other readers on ${labels.get(nextLeader) ?? nextLeader}`;
   return [{ code: 'former-leader-reads', message, commands }];
-}
-
-function standbysOf({ standby = [] }: Payload): readonly string[] {
-  return standby.map(({ leader_fp }) => leader_fp);
 }
 
 /** A label with blanks or signs of the shell would need quotes. */

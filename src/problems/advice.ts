@@ -6,7 +6,7 @@ import { emptyValuesAdvice } from '../deploy/operate/fleet/empty-values.ts';
 import { unclearHoursAdvice } from '../deploy/operate/fleet/reported-windows.ts';
 import { singleCopyAdvice } from '../deploy/operate/fleet/source-copies.ts';
 import { awaitedSecrets } from '../deploy/rollouts/rules/awaited-secrets.ts';
-import { type Advice, knownReports } from '../operator/index.ts';
+import { type Advice, currentPayload, knownReports, memberName } from '../operator/index.ts';
 import {
   describePlace,
   formatTimestamp,
@@ -14,7 +14,6 @@ import {
   levelSecrets,
   parseTimestamp,
   problemOf,
-  shortFingerprint,
 } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
@@ -25,12 +24,10 @@ import { roomAdvice } from './room.ts';
 
 export function findAdvice(parts: ControlSources & DeployView): readonly Advice[] {
   const { system, store, clock } = parts;
-  const { membership } = system.supervisor.getSnapshot().context;
-  const payload = membership === null ? undefined : system.cache.get(membership.version)?.payload;
-  if (membership === null || payload === undefined) return [];
+  const { membership } = system;
+  const payload = currentPayload(parts);
+  if (membership === null || payload === null) return [];
   const advice: Advice[] = [];
-  const nameOf = (key: string) =>
-    payload.members.find(({ fp }) => fp === key)?.label ?? shortFingerprint(key);
   const lacksKey =
     membership.role === 'leader' && payload.members.length > 1 && payload.recovery_key === undefined;
   if (lacksKey && recoveryKeyNeeded(parts).length === 0) advice.push(problemOf('no-recovery-key'));
@@ -38,10 +35,10 @@ export function findAdvice(parts: ControlSources & DeployView): readonly Advice[
   if (membership.role === 'leader' && payload.now === true && next !== undefined) {
     const untilMs = (parseTimestamp(payload.created_at) ?? 0) + handOverMs;
     const notBefore = untilMs > clock.now() ? formatTimestamp(untilMs) : null;
-    advice.push(problemOf('handed-over', { name: nameOf(next.leader_fp), notBefore }));
+    advice.push(problemOf('handed-over', { name: memberName(parts, next.leader_fp), notBefore }));
   }
   const aside = membership.role === 'follower' ? ownSetAside(parts, payload) : 0;
-  if (aside > 0) advice.push(problemOf('set-aside', nameOf(membership.leaderFingerprint), aside));
+  if (aside > 0) advice.push(problemOf('set-aside', memberName(parts, membership.leaderFingerprint), aside));
   if (membership.role === 'leader')
     advice.push(
       ...exposedSecrets(

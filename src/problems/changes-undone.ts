@@ -1,6 +1,6 @@
 /** Changes that members held and that the grove went on without: the leader's list, its problems, and their dismissal. */
 
-import { currentPayload, method, type Problem, result } from '../operator/index.ts';
+import { currentPayload, memberName, method, type Problem, result } from '../operator/index.ts';
 import type { NodeView } from '../operator/node-view.ts';
 import type { Dismissed, UndoneVersion } from '../operator/results.ts';
 import type { ReplacedRow } from '../ports/index.ts';
@@ -10,8 +10,8 @@ import {
   parseTimestamp,
   problemOf,
   refusalOf,
+  refuse,
   refuseField,
-  shortFingerprint,
   shortHash,
   type UndoneValue,
 } from '../protocol/index.ts';
@@ -40,9 +40,6 @@ export function undoneVersions(parts: NodeView): readonly UndoneVersion[] {
     (state === 'claimed' && Math.abs(clock.now() - (parseTimestamp(noticedAt) ?? 0)) >= claimQuietMs);
   const named = (members: readonly Member[] = []) =>
     members.map(({ fp, label }) => ({ fingerprint: fp, label }));
-  const labelOf = (fingerprint: string) =>
-    currentPayload(parts)?.members.find(({ fp }) => fp === fingerprint)?.label ??
-    shortFingerprint(fingerprint);
   return store
     .replacedPayloads()
     .filter(isShown)
@@ -50,7 +47,7 @@ export function undoneVersions(parts: NodeView): readonly UndoneVersion[] {
       seq,
       hash,
       noticed_at: noticedAt,
-      heard_from: heardFrom === null ? null : { fingerprint: heardFrom, label: labelOf(heardFrom) },
+      heard_from: heardFrom === null ? null : { fingerprint: heardFrom, label: memberName(parts, heardFrom) },
       is_verified: undone !== null,
       ...(undone?.isBaseUnknown && { is_base_unknown: true }),
       members_back: named(undone?.membersBack),
@@ -136,8 +133,7 @@ export async function dismissUndone(
   const { membership } = system;
   if (membership !== null && membership.role !== 'leader') {
     const message = 'not the leader: undone changes are listed and dismissed on the leader';
-    const details = { leader_fp: membership.leaderFingerprint };
-    return { ok: false, reason: { code: 'requirements_invalid', message, details } };
+    return refuse('requirements_invalid', message, { leader_fp: membership.leaderFingerprint });
   }
   const loss = dismissLoss(parts, name);
   if (loss !== null) return { ok: true, value: { ...loss } };
@@ -152,8 +148,7 @@ export async function dismissUndone(
   if (row === undefined) {
     const aside = store.setAsideAt(name)?.version;
     if (aside !== undefined) return dismissal(aside, false);
-    const message = `no undone version has the hash ${name}: see \`undone\``;
-    return { ok: false, reason: { code: 'not_found', message } };
+    return refuse('not_found', `no undone version has the hash ${name}: see \`undone\``);
   }
   // g[impl undone.new-key]
   // Without the row, no later publish would know that it has to make a new key.

@@ -13,6 +13,7 @@ import {
   currentPayload,
   downgradeWindowProblem,
   knownLinks,
+  memberName,
   nodeFailed,
   type Problem,
   receivedMsOf,
@@ -26,7 +27,6 @@ import {
   paramValueProblem,
   parseTimestamp,
   problemOf,
-  shortFingerprint,
   unknownParts,
 } from '../protocol/index.ts';
 import { certificateProblems } from './certificates.ts';
@@ -119,7 +119,7 @@ function parkedPayloads(parked: readonly ParkedPayload[]): readonly Problem[] {
 
 // g[impl payload.upgrade-needed]
 function upgradeNeeded({ system }: ControlSources): readonly Problem[] {
-  const { membership } = system.supervisor.getSnapshot().context;
+  const { membership } = system;
   const current = membership === null ? null : system.cache.get(membership.version);
   const unknown = current === null ? [] : unknownParts(current.signed.payload);
   if (membership === null || unknown.length === 0) return [];
@@ -133,10 +133,8 @@ function upgradeNeeded({ system }: ControlSources): readonly Problem[] {
 
 // g[impl param.unfit-listed]
 /** Params whose value does not fit their kind, as an earlier release could publish. Only the leader can fix them. */
-function unfitParams({ system }: ControlSources): readonly Problem[] {
-  const { membership } = system.supervisor.getSnapshot().context;
-  const params = membership === null ? [] : (system.cache.get(membership.version)?.payload.params ?? []);
-  return params
+function unfitParams(parts: ControlSources): readonly Problem[] {
+  return (currentPayload(parts)?.params ?? [])
     .flatMap(({ name, kind, value }): Problem[] => {
       const flaw = isParamKind(kind) ? paramValueProblem(kind, value) : null;
       return flaw === null ? [] : [problemOf('param-unfit', { name, flaw })];
@@ -174,11 +172,10 @@ const linkedMsMin = 10_000;
 /** Finds linked members that receive no newer payloads, and reports them as problems. */
 function peersBehind(parts: ControlSources): readonly Problem[] {
   const { system, clock } = parts;
-  const { membership } = system.supervisor.getSnapshot().context;
+  const { membership } = system;
   if (membership === null) return [];
   const now = clock.now();
   const spread = knownLinks(parts);
-  const labels = new Map(currentPayload(parts)?.members.map(({ fp, label }) => [fp, label]));
   return [...connectedPeers(parts).values()]
     .flatMap(({ fingerprint, linkId, greetedAt }): Problem[] => {
       const { seq } = membership.version;
@@ -186,7 +183,7 @@ function peersBehind(parts: ControlSources): readonly Problem[] {
       const linkedMs = now - (parseTimestamp(greetedAt ?? '') ?? now);
       if (theirs >= seq || linkedMs < linkedMsMin || now - lackingSince(parts, theirs) < behindMsMin)
         return [];
-      const name = labels.get(fingerprint) ?? shortFingerprint(fingerprint);
+      const name = memberName(parts, fingerprint);
       return [
         { ...problemOf('peer-behind', { name, fingerprint, theirs }, seq), fingerprints: [fingerprint] },
       ];
@@ -196,6 +193,6 @@ function peersBehind(parts: ControlSources): readonly Problem[] {
 
 /** When this node received the first version that the peer lacks, if that is still stored. */
 function lackingSince({ store, system }: ControlSources, theirs: number): number {
-  const current = system.supervisor.getSnapshot().context.membership?.version.seq ?? 0;
+  const current = system.membership?.version.seq ?? 0;
   return receivedMsOf(store, theirs + 1) ?? receivedMsOf(store, current) ?? 0;
 }

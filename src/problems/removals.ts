@@ -1,7 +1,7 @@
 /** Keys that lead or could lead against the operator's will, and the recovery key that ends them, for `grove status` and the page. */
 
 import { recoveryKeyPlaceNote, removedLeaderNote } from '../../actors/index.ts';
-import { currentPayload, keptRecoveryKey, leadingKeys, type Problem } from '../operator/index.ts';
+import { currentPayload, keptRecoveryKey, leadingKeys, memberName, type Problem } from '../operator/index.ts';
 import { problemOf, recoveryKeyFileName, shortFingerprint } from '../protocol/index.ts';
 import type { ControlSources } from './control-sources.ts';
 
@@ -24,7 +24,7 @@ function keyOnNode(parts: ControlSources, leads: boolean): readonly Problem[] {
   const place = leads && payload?.recovery_key !== undefined ? parts.store.note(recoveryKeyPlaceNote) : null;
   if (payload === null || typeof place !== 'object' || place === null) return [];
   const { keeper } = place;
-  const label = payload.members.find(({ fp }) => fp === keeper)?.label ?? shortFingerprint(keeper);
+  const label = memberName(parts, keeper);
   const isMember = keeper !== parts.ownFingerprint && payload.members.some(({ fp }) => fp === keeper);
   const file = recoveryKeyFileName(payload.grove_id);
   return [problemOf('recovery-key-on-node', { label, file, member: isMember ? keeper : null })];

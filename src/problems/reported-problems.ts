@@ -1,6 +1,6 @@
 /** What the reports of members show beside their state: problems of their machines, secrets that a program lacks, copied keys and full hubs. */
 
-import { currentPayload, knownReports, type Problem } from '../operator/index.ts';
+import { currentPayload, knownReports, memberName, type Problem } from '../operator/index.ts';
 import {
   conflictsOf,
   detailsOf,
@@ -20,22 +20,18 @@ import type { ControlSources } from './control-sources.ts';
 /** Of each sort; more say no more. */
 const problemsMax = 10;
 
-type LabelOf = (fingerprint: string) => string;
-
 /** `missing`: the problems about params that apps follow in vain. */
 export function reportedProblems(parts: ControlSources, missing: readonly Problem[]): readonly Problem[] {
-  const labels = new Map(currentPayload(parts)?.members.map(({ fp, label }) => [fp, label]));
-  const labelOf = (fingerprint: string) => labels.get(fingerprint) ?? shortFingerprint(fingerprint);
   const few = (...sorts: (readonly Problem[])[]) => sorts.flatMap((some) => some.slice(0, problemsMax));
   return [
-    ...few(silentHelpers(parts, labelOf), ofDaemonActors(parts, labelOf)),
+    ...few(silentHelpers(parts), ofDaemonActors(parts)),
     ...missing,
-    ...few(secretsForOthers(parts, labelOf), identityConflicts(parts, labelOf), fullHubs(parts, labelOf)),
+    ...few(secretsForOthers(parts), identityConflicts(parts), fullHubs(parts)),
   ];
 }
 
 /** One problem for each secret that this node's program watches in vain. The leader has one for the other members too. */
-function secretsForOthers(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+function secretsForOthers(parts: ControlSources): readonly Problem[] {
   const { system, ownFingerprint } = parts;
   const payload = currentPayload(parts);
   if (payload === null) return [];
@@ -52,7 +48,7 @@ function secretsForOthers(parts: ControlSources, labelOf: LabelOf): readonly Pro
     if (watching.length === 0 && !isOwn) return [];
     const narrowed = withOnly(payload, new Set([name]));
     const lacks = (fp: string) => !readableValues(narrowed, fp).has(name);
-    const labels = watching.filter(({ fp }) => lacks(fp)).map(({ fp }) => labelOf(fp));
+    const labels = watching.filter(({ fp }) => lacks(fp)).map(({ fp }) => memberName(parts, fp));
     return [
       ...(isOwn && lacks(ownFingerprint) ? [problemOf('secret-for-others', name, null)] : []),
       ...(labels.length > 0 ? [problemOf('secret-for-others', name, someOf(labels))] : []),
@@ -60,41 +56,43 @@ function secretsForOthers(parts: ControlSources, labelOf: LabelOf): readonly Pro
   });
 }
 
-function silentHelpers(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
-  const labels = othersReporting(parts, 'helper-silent').map(labelOf);
+function silentHelpers(parts: ControlSources): readonly Problem[] {
+  const labels = othersReporting(parts, 'helper-silent');
   return labels.length === 0 ? [] : [problemOf('helper-silent', someOf(labels))];
 }
 
-function ofDaemonActors(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+function ofDaemonActors(parts: ControlSources): readonly Problem[] {
   return problemsOfMembers((code) => {
-    const labels = othersReporting(parts, code).map(labelOf);
+    const labels = othersReporting(parts, code);
     return labels.length === 0 ? null : someOf(labels);
   });
 }
 
-/** On the leader: the fingerprints of the other members that report this problem. */
+/** On the leader: the labels of the other members that report this problem. */
 function othersReporting(parts: ControlSources, code: Problem['code']): readonly string[] {
   const reports = parts.system.membership?.role === 'leader' ? [...knownReports(parts).known] : [];
   return reports.flatMap(([fingerprint, { report }]) =>
-    fingerprint !== parts.ownFingerprint && report.problems.includes(code) ? [fingerprint] : [],
+    fingerprint !== parts.ownFingerprint && report.problems.includes(code)
+      ? [memberName(parts, fingerprint)]
+      : [],
   );
 }
 
 // g[impl dial.hub-full]
-function fullHubs(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+function fullHubs(parts: ControlSources): readonly Problem[] {
   const { system } = parts;
-  const others = othersReporting(parts, 'hub-full').map(labelOf);
+  const others = othersReporting(parts, 'hub-full');
   return [...(system.reporter.isFull ? ['this node'] : []), ...others].map((hub) =>
     problemOf('hub-full', hub),
   );
 }
 
 // g[impl report.conflicts]
-function identityConflicts(parts: ControlSources, labelOf: LabelOf): readonly Problem[] {
+function identityConflicts(parts: ControlSources): readonly Problem[] {
   const { system, clock, ownFingerprint } = parts;
   const conflicts = conflictsOf(knownReports(parts).known, system.reporter.conflicts(), clock.monotonicMs());
   return [...conflicts].map((fingerprint) => {
-    const label = labelOf(fingerprint);
+    const label = memberName(parts, fingerprint);
     const whose =
       fingerprint === ownFingerprint ? `this node (${label})` : `${label} (${shortFingerprint(fingerprint)})`;
     const copy: Machine = { on: 'member', fingerprint };

@@ -1,7 +1,7 @@
 /** Finds the members, groups and levels that an operator named in a request, which may name thousands. */
 
 import { isFingerprint, memoized, printable, refuse } from '../../protocol/index.ts';
-import type { Payload, Refusal, Result } from '../../protocol/types.ts';
+import type { Payload, Place, Refusal, Result } from '../../protocol/types.ts';
 import { didYouMean, foldCase, plainLabel } from '../../text/index.ts';
 import { findNamed } from '../find-named.ts';
 
@@ -69,6 +69,19 @@ export class Names {
     const known = [...this.#groups.values(), ...this.#payload.members.map(({ label }) => label)];
     const next = didYouMean(typed, known) ?? 'see `group list` and `members`';
     return refuse('not_found', `no member or group is called "${typed}": ${next}`, { field: 'on' });
+  }
+
+  /** The same places, each on the level that its `on` names. */
+  places(
+    given: readonly { readonly name: string; readonly on?: string | undefined }[],
+  ): Result<readonly Place[], Refusal> {
+    const places: Place[] = [];
+    for (const { name, on } of given) {
+      const level = this.level(on);
+      if (!level.ok) return level;
+      places.push({ name, ...level.value });
+    }
+    return { ok: true, value: places };
   }
 
   /** The named members and the members of the named groups, ascending. */

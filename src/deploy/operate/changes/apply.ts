@@ -188,15 +188,10 @@ function planEdit(
   const given = known === null ? set : set.map((one) => (one.secret ? one : forAllIfNew(one, known)));
   const values = planValues(current, names, given);
   if (!values.ok) return values;
-  const places: Place[] = [];
-  for (const given of unset) {
-    const { name, on } = typeof given === 'string' ? { name: given, on: undefined } : given;
-    const level = names.level(on);
-    if (!level.ok) return level;
-    places.push({ name, ...level.value });
-  }
+  const places = names.places(unset.map((one) => (typeof one === 'string' ? { name: one } : one)));
+  if (!places.ok) return places;
   const present = dry_run === undefined ? null : presentValues(current);
-  const removed = places.filter((place) => present?.has(placeKey(place)) ?? true);
+  const removed = places.value.filter((place) => present?.has(placeKey(place)) ?? true);
   const listed = {
     ...values.value.edit,
     unset: removed,
@@ -218,7 +213,7 @@ function planEdit(
     value: {
       ...values.value,
       edit,
-      unset: places,
+      unset: places.value,
       isState: dry_run !== undefined,
       objections: [...refuseStandIns(values.value), ...refusePlainSecrets(current, set, values.value.edit)],
     },

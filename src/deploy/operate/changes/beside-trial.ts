@@ -12,6 +12,7 @@ import {
   byPlace,
   isSameValue,
   isSealed,
+  leaderAndStandbys,
   placeKey,
   plainValue,
 } from '../../../protocol/index.ts';
@@ -185,15 +186,10 @@ function agreementsOf(
 }
 
 /** Without the leader and the standbys, which read every secret. Undefined for a secret of all members. */
-function namedReaders(
-  { leader_fp, standby = [] }: Payload,
-  readers: readonly string[] | null | undefined,
-): string | undefined {
-  const leading = [leader_fp, ...standby.map((next) => next.leader_fp)];
-  return readers
-    ?.filter((fp) => !leading.includes(fp))
-    .sort()
-    .join();
+function namedReaders(current: Payload, readers: readonly string[] | null | undefined): string | undefined {
+  const leading = leaderAndStandbys(current);
+  const named = readers?.filter((fp) => !leading.includes(fp));
+  return named?.sort().join();
 }
 
 /** The abort removes the places that only the trial has, so the edit does not unset them. */

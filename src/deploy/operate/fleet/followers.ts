@@ -1,6 +1,6 @@
 /** Which followed params do not exist, which members follow a param, and which params no member follows, in an app or a watcher, by the members' reports. */
 
-import { currentPayload, knownAddresses, knownReports } from '../../../operator/grove-view.ts';
+import { currentPayload, knownAddresses, knownReports, memberName } from '../../../operator/grove-view.ts';
 import type { ParamStatus } from '../../../operator/results.ts';
 import type { Problem } from '../../../operator/served-node.ts';
 import {
@@ -17,7 +17,6 @@ import {
   paramsOfApps,
   problemOf,
   type RelayState,
-  shortFingerprint,
   valuesOf,
 } from '../../../protocol/index.ts';
 import type { HistoryChange, Payload } from '../../../protocol/types.ts';
@@ -183,17 +182,16 @@ function missingElsewhere(parts: DeployView): readonly Problem[] {
         followers.getOrInsert(name, new Set()).add(fingerprint);
     }
   }
-  if (followers.size === 0) return [];
-  const labels = new Map(payload.members.map(({ fp, label }) => [fp, label]));
-  const labelOf = (fingerprint: string) => labels.get(fingerprint) ?? shortFingerprint(fingerprint);
   return [...followers].map(([name, members]) => {
-    const who = fewOf([...members].map(labelOf), labelsMax);
+    const labels = [...members].map((fp) => memberName(parts, fp));
     const only = members.size === 1 ? payload.members.find(({ fp }) => members.has(fp)) : undefined;
-    return problemOf(
-      'param-missing',
-      { members: who },
-      { name, isSecret: wantsSecret(parts, name), othersHaveIt: isOnSomeLevel(payload, name), only },
-    );
+    const facts = {
+      name,
+      isSecret: wantsSecret(parts, name),
+      othersHaveIt: isOnSomeLevel(payload, name),
+      only,
+    };
+    return problemOf('param-missing', { members: fewOf(labels, labelsMax) }, facts);
   });
 }
 

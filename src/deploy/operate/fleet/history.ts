@@ -26,8 +26,8 @@ export async function listHistory(
   { limit, before_seq, name }: ParsedBy<typeof historyParams>,
 ): Promise<Result<readonly ListedVersion[], Refusal>> {
   const history = await historyOf(node, {
-    ...(limit === undefined ? {} : { limit }),
-    ...(before_seq === undefined ? {} : { beforeSeq: before_seq }),
+    limit,
+    beforeSeq: before_seq,
     ...(name !== undefined && {
       counts: ({ changes }) => changes.some((one) => 'name' in one && one.name === name),
       skips: (seq) => appChangesAt(node.store, seq)?.places.every((one) => one.name !== name) ?? false,

@@ -1,6 +1,6 @@
 /** Counts the apps in the members' reports. A grove may have ten thousand apps, so the count yields to the event loop. */
 
-import { currentPayload } from '../../../operator/grove-view.ts';
+import { currentPayload, ledVersion } from '../../../operator/grove-view.ts';
 import { type Turns, turnsOn } from '../../../operator/turns.ts';
 import {
   detailsOf,
@@ -131,10 +131,9 @@ export async function readFleet(
 ): Promise<Result<Fleet, Refusal>> {
   const { app: name, members_limit } = wanted;
   const turns = turnsOn(parts.clock);
-  const payload = currentPayload(parts);
-  if (payload === null) return refusalOf('no-grove');
-  const { leader_fp } = payload;
-  if (leader_fp !== parts.ownFingerprint) return refusalOf('not-leader', leader_fp);
+  const led = ledVersion(parts);
+  if (!led.ok) return led;
+  const payload = led.value;
   const verdicts = verdictsOf(parts.system, parts.clock);
   if (verdicts === null) return refusalOf('no-grove');
   if (turns.isOver()) await turns.pause();

@@ -15,6 +15,7 @@ import { spanText } from '../../../text/index.ts';
 import type { DeployView } from '../../method.ts';
 import { blamesAny } from '../../rules.ts';
 import type { MemberStatus, RolloutSentence } from '../contract/rollout-results.ts';
+import { plainSentence } from '../words/member-words.ts';
 
 /** Largest number of members with a sentence of their own. The others are only counted. */
 const sentencesMax = 10;
@@ -159,10 +160,8 @@ export function doubtSentence({ parts, membership, say: moment }: MemberScene): 
       look,
     );
   const heardMs = leaderHeardMs(parts, leader);
-  if (heardMs === null) {
-    const text = `Has version ${version.seq}; the leader has not been heard yet.`;
-    return { text, next: null, mood: 'working', fingerprint: null };
-  }
+  if (heardMs === null)
+    return plainSentence(`Has version ${version.seq}; the leader has not been heard yet.`, 'working');
   if (parts.clock.monotonicMs() - heardMs < leaderSilentMs) return null;
   return badSentence(
     `Nothing from the leader since ${moment(heardMs)}.`,
@@ -179,12 +178,7 @@ export function ownSentence({ parts, membership }: MemberScene, own: MemberStatu
   }
   const now = parts.clock.monotonicMs();
   const ago = spanText(now - (leaderHeardMs(parts, membership.leaderFingerprint) ?? now));
-  return {
-    text: `Up to date; heard from the leader ${ago} ago.`,
-    next: null,
-    mood: 'good',
-    fingerprint: null,
-  };
+  return plainSentence(`Up to date; heard from the leader ${ago} ago.`, 'good');
 }
 
 export function leaderHeardMs(parts: Pick<DeployView, 'system' | 'clock'>, leader: string): number | null {

@@ -67,6 +67,7 @@ const failuresMax = 10;
 
 /** Input for computing the rollout answer. Times are by the monotonic clock. */
 interface Scene extends MemberScene {
+  readonly leads: boolean;
   readonly verdicts: GroveVerdicts;
   /** The names of each member's groups, by fingerprint. */
   readonly groups: ReadonlyMap<string, readonly string[]>;
@@ -96,6 +97,7 @@ function sceneOf(parts: DeployView, timeZone?: string, failedParams: readonly st
   return {
     parts,
     membership,
+    leads: membership.role === 'leader',
     verdicts,
     groups: groupsByMember(payload?.groups),
     trialMembers: new Set(payload?.trial?.members),
@@ -114,13 +116,12 @@ function sceneOf(parts: DeployView, timeZone?: string, failedParams: readonly st
 
 /** Why a node that does not lead may judge by another payload than the leader's. */
 function doubtOf(scene: Scene): RolloutSentence | null {
-  return scene.membership.role === 'leader' ? null : (removalSentence(scene) ?? doubtSentence(scene));
+  return scene.leads ? null : (removalSentence(scene) ?? doubtSentence(scene));
 }
 
 function inWords(scene: Scene, members: readonly JudgedMember[], isInDoubt: boolean): MemberStatus[] {
-  const leads = scene.membership.role === 'leader';
   return members.map((member) =>
-    leads ? memberStatusOf(scene, member) : asMemberSees(scene, member, isInDoubt),
+    scene.leads ? memberStatusOf(scene, member) : asMemberSees(scene, member, isInDoubt),
   );
 }
 
@@ -174,8 +175,7 @@ export function rolloutOf(parts: DeployView, timeZone?: string, failedParams?: r
 function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: readonly string[]): Rollout {
   const scene = sceneOf(parts, timeZone, failedParams);
   if (scene === null) return outside;
-  const { membership, verdicts } = scene;
-  const leads = membership.role === 'leader';
+  const { membership, leads, verdicts } = scene;
   const doubt = doubtOf(scene);
   const current = inWords(scene, verdicts.members, doubt !== null);
   const members = [...current, ...revokedMembers(scene)];
@@ -208,7 +208,7 @@ function judgeRollout(parts: DeployView, timeZone?: string, failedParams?: reado
 
 // g[impl report.shared-failures]
 function briefOf(
-  { parts, membership, payload, verdicts, failures: present, failedParams }: Scene,
+  { parts, leads, payload, verdicts, failures: present, failedParams }: Scene,
   current: readonly MemberStatus[],
   members: readonly MemberStatus[],
 ): Pick<Rollout, 'brief'> {
@@ -229,7 +229,6 @@ function briefOf(
   if (all.length === 0) return {};
   const ofTrial = trialSentences(parts, { omitsReason: aborting.length > 0 });
   const others = members.filter(({ is_in_failures }) => !is_in_failures);
-  const leads = membership.role === 'leader';
   const sentences = leads
     ? [...leaderSentences(current, others, ofTrial), ...fileSentences(verdicts)]
     : [badSentence('This node is not up to date.', null), ...ofTrial];
@@ -309,7 +308,7 @@ function memberStatusOf(scene: Scene, member: JudgedMember, { isHere = false } =
 function factsOf(scene: Scene, member: JudgedMember) {
   const { fp, evidence, verdict } = member;
   const { newest } = scene.verdicts.wanted;
-  const isInvitedHere = verdict.state === 'invited' && scene.membership.role === 'leader';
+  const isInvitedHere = verdict.state === 'invited' && scene.leads;
   const sinceMs = isInvitedHere ? invitedMs(scene, fp) : verdict.sinceMs;
   const held = [evidence.heard?.report, evidence.link?.holds].filter((version) => version !== undefined);
   const seq = held.some(({ hash }) => hash === newest.hash)
@@ -329,7 +328,6 @@ function describedOf(
   const { heard, link } = member.evidence;
   const { state, cause } = member.verdict;
   const { newest, versions } = scene.verdicts.wanted;
-  const leads = scene.membership.role === 'leader';
   const askedMs = () => (versions.find((version) => seq === null || version.seq > seq) ?? newest).publishedMs;
   const current = heard?.report.hash === newest.hash ? troubles : [];
   return {
@@ -351,8 +349,8 @@ function describedOf(
     causes,
     isHere,
     reportedApp: reportedAppOf(scene, member, current[0]),
-    isOnLeader: leads,
-    runsSignedApps: leads && appObstacle(heard?.report) === null,
+    isOnLeader: scene.leads,
+    runsSignedApps: scene.leads && appObstacle(heard?.report) === null,
     wantsSecret: (name) => wantsSecret(scene.parts, name),
     isLinked: link !== null,
     isOverdue: state === 'silent' && scene.nowMs - askedMs() >= linkedWithinMs,
@@ -362,7 +360,7 @@ function describedOf(
 /** Adds the member's failures to those that the rollout shows by cause. False when it adds none. */
 function collectFailures(scene: Scene, member: JudgedMember, described: Described): boolean {
   const { isHere } = described;
-  const leads = scene.membership.role === 'leader';
+  const { leads } = scene;
   const failures =
     scene.payload && (leads ? !isHere : isHere)
       ? failuresOfMember(described, scene.payload, (trouble) =>
@@ -384,7 +382,6 @@ function optionalFields(
 ) {
   const { heard } = member.evidence;
   const { newest } = scene.verdicts.wanted;
-  const leads = scene.membership.role === 'leader';
   const groups = scene.groups.get(fingerprint);
   const outcome = outcomeOf(member, { wait: 'rollout', hash: newest.hash });
   return {
@@ -395,7 +392,7 @@ function optionalFields(
     ...(outcome.is === 'waiting' && { window_opens_at: outcome.until }),
     ...fetchField(current),
     ...(isInFailures && { is_in_failures: true }),
-    ...(leads && outcome.is !== 'done' && { outcome }),
+    ...(scene.leads && outcome.is !== 'done' && { outcome }),
     ...(healing !== null && {
       healed: { at: healing.at, id: healing.id, lost: healing.lost, lost_count: healing.lostCount },
     }),
@@ -404,14 +401,13 @@ function optionalFields(
 
 /** The member's troubles in display order, the cause of each, and the likely cause of its loss or of its first trouble. */
 function blameOf(
-  { membership, verdicts: { wanted, members }, effectOf, failedParams }: Scene,
+  { leads, verdicts: { wanted, members }, effectOf, failedParams }: Scene,
   member: JudgedMember,
 ) {
   const {
     evidence: { heard },
     verdict: { state, cause, lostAfter },
   } = member;
-  const leads = membership.role === 'leader';
   const isFailing = leads && state === 'failing' && cause !== 'lost-data';
   const reported = heard === null ? [] : detailsOf(heard.report).troubles;
   const causes = isFailing ? causesWithWayBack(member, wanted, { members, effectOf }) : noCauses;
@@ -434,7 +430,7 @@ function reportedAppOf(
   trouble: AppTrouble | undefined,
 ): ReportedApp | null {
   const listed = listedApp(heard?.report, trouble?.app);
-  if (listed === undefined || scene.membership.role !== 'leader') return null;
+  if (listed === undefined || !scene.leads) return null;
   const { reporter } = scene.parts.system;
   const isSealed = listed.hasOwnReason === true && !reporter.hasOpened(listed);
   if (isSealed) scene.opensLeft -= 1;

@@ -5,7 +5,7 @@
  * what it can, and only then is the payload compared with the one before. A comparison is small, and is kept for later answers.
  */
 
-import { previousSeqs } from '../../../../actors/payloads/stored-history.ts';
+import { previousSeqs, storedPayload } from '../../../../actors/payloads/stored-history.ts';
 import {
   allValues,
   changedNames,
@@ -17,7 +17,6 @@ import {
   likenessIn,
   mayConcern,
   memoized,
-  payloadView,
   placeOf,
   scopeOf,
   secretNames,
@@ -100,8 +99,8 @@ export function effectReader(store: DeployStore): EffectOf {
     const known = kept.get(key);
     if (known !== undefined) return known;
     // A search goes down the history, so the earlier payload of one comparison is the later one of the next.
-    const after = lastRead?.seq === head.seq ? lastRead : payloadAt(store, head);
-    lastRead = payloadAt(store, previous);
+    const after = lastRead?.seq === head.seq ? lastRead : storedPayload(store, head.seq);
+    lastRead = storedPayload(store, previous.seq);
     if (lastRead === null || after === null) return null;
     const comparison = compare(lastRead, after);
     const [oldest] = kept.keys();
@@ -113,11 +112,6 @@ export function effectReader(store: DeployStore): EffectOf {
   return Object.assign((seq: number) => effects.getOrInsertComputed(seq, effectAt), {
     previousSeq: previousSeqs(store),
   });
-}
-
-function payloadAt(store: DeployStore, { seq }: Head): Payload | null {
-  const stored = store.payloadAt(seq);
-  return stored && payloadView(stored.signed.payload);
 }
 
 function compare(before: Payload, after: Payload): Comparison {

@@ -112,12 +112,6 @@ export async function readProgress(
   if (values === undefined) return progressOf(node, seq);
   const version = wantedVersion(node, seq);
   if (!version.ok) return version;
-  const names = new Names(version.value);
-  const places: Place[] = [];
-  for (const { name, on } of values) {
-    const level = names.level(on);
-    if (!level.ok) return level;
-    places.push({ name, ...level.value });
-  }
-  return progressOf(node, seq, places);
+  const places = new Names(version.value).places(values);
+  return places.ok ? progressOf(node, seq, places.value) : places;
 }

@@ -1,7 +1,7 @@
 /** Takes one app at one place back to an earlier release, which the leader's release log chooses or the operator names. */
 
 import { namingTheLeader } from '../../../operator/change.ts';
-import { Names, wantedVersion } from '../../../operator/index.ts';
+import { ledVersion, Names, wantedVersion } from '../../../operator/index.ts';
 import type { ParsedBy } from '../../../operator/method.ts';
 import { withKeptValues } from '../../../operator/settings/kept-values.ts';
 import { namedMember, sourceOf } from '../../../operator/settings/views.ts';
@@ -19,7 +19,6 @@ import {
   placeKey,
   placeOf,
   type Refused,
-  refusalOf,
   refuse,
   refuseField,
   refuseWithSteps,
@@ -128,11 +127,9 @@ export async function rollBack(
 async function searchFor(call: DeployCaller, request: RollbackRequest): Promise<Result<Search, Refusal>> {
   const { node } = call;
   const { app } = request;
-  const version = wantedVersion(node);
+  const version = namingTheLeader(call, ledVersion(node));
   if (!version.ok) return version;
   const current = version.value;
-  if (current.leader_fp !== node.ownFingerprint)
-    return namingTheLeader(call, refusalOf('not-leader', current.leader_fp));
   const releases = await releasesOf(node, app);
   if (releases.length === 0) {
     const apps = appValues(current).flatMap(({ name }) => appOfParam(name) ?? []);

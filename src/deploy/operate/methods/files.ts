@@ -2,12 +2,11 @@
 
 import * as z from 'zod';
 import { namingTheLeader } from '../../../operator/change.ts';
-import { type Empty, result, uploadPiecesMax, wantedVersion } from '../../../operator/index.ts';
+import { type Empty, ledVersion, result, uploadPiecesMax, wantedVersion } from '../../../operator/index.ts';
 import { sha256Schema } from '../../../operator/params.ts';
 import { passTurn } from '../../../operator/turns.ts';
-import { type Refused, refusalOf } from '../../../protocol/index.ts';
 import type { UploadPage } from '../../files/ports/source-uploads.ts';
-import { type DeployCaller, method } from '../../method.ts';
+import { method } from '../../method.ts';
 import {
   basesMax,
   batchPartsMax,
@@ -60,7 +59,7 @@ export const filesMethods = {
         ok: true,
         value: {
           is_whole,
-          is_leader: refuseUnlessLeader(call) === null,
+          is_leader: ledVersion(call.node).ok,
           ...(listed && { directories: [...listed] }),
         },
       };
@@ -76,8 +75,9 @@ export const filesMethods = {
       UploadPage & { readonly packing: { readonly grove_id: string; readonly batches?: true } }
     >(),
     run: async (call, { source, from, is_later_round }) => {
-      const begun =
-        refuseUnlessLeader(call) ?? (await call.node.system.uploads.begin(source, from, is_later_round));
+      const led = namingTheLeader(call, ledVersion(call.node));
+      if (!led.ok) return led;
+      const begun = await call.node.system.uploads.begin(source, from, is_later_round);
       const current = wantedVersion(call.node);
       if (!current.ok) return current;
       if (begun.ok)
@@ -97,8 +97,8 @@ export const filesMethods = {
     params: piecesParams,
     result: result<Empty>(),
     run: async (call, { source, pieces }) => {
-      const refusal = refuseUnlessLeader(call);
-      if (refusal !== null) return refusal;
+      const led = namingTheLeader(call, ledVersion(call.node));
+      if (!led.ok) return led;
       for (const { base64, ...place } of pieces) {
         const piece = { ...place, bytes: Buffer.from(base64, 'base64') };
         const put = await call.node.system.uploads.put(source, piece, passTurn);
@@ -110,11 +110,3 @@ export const filesMethods = {
     },
   }),
 };
-
-function refuseUnlessLeader(call: DeployCaller): Refused | null {
-  const current = wantedVersion(call.node);
-  if (!current.ok) return current;
-  const { leader_fp } = current.value;
-  if (leader_fp === call.node.ownFingerprint) return null;
-  return namingTheLeader(call, refusalOf('not-leader', leader_fp));
-}

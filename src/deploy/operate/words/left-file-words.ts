@@ -3,6 +3,7 @@
 import { detailsOf, fewOf, getOrInsert, noticeText, stayingText } from '../../../protocol/index.ts';
 import type { JudgedMember } from '../../rules.ts';
 import type { RolloutSentence } from '../contract/rollout-results.ts';
+import { plainSentence } from './member-words.ts';
 
 const sentencesMax = 5;
 const labelsMax = 3;
@@ -26,12 +27,7 @@ export function leftFileSentences(members: readonly JudgedMember[]): RolloutSent
     texts.length > sentencesMax
       ? [`${texts.length - sentencesMax} more dropped files stay: \`apps fleet APP\` names them.`]
       : [];
-  return [...texts.slice(0, sentencesMax), ...more].map((text) => ({
-    text,
-    next: null,
-    mood: 'good',
-    fingerprint: null,
-  }));
+  return [...texts.slice(0, sentencesMax), ...more].map((text) => plainSentence(text, 'good'));
 }
 
 // g[impl report.file-notices]
@@ -43,7 +39,7 @@ export function lostJournalSentences(members: readonly JudgedMember[]): RolloutS
         .map((notice) => `${notice.app} on ${member.label}: ${noticeText(notice)}.`),
     )
     .slice(0, sentencesMax)
-    .map((text) => ({ text, next: null, mood: 'bad', fingerprint: null }));
+    .map((text) => plainSentence(text, 'bad'));
 }
 
 /** Adds an app's notices and leftover files to the `reason` for its state on a member. `own` is the part of `reason` that the member reported. */

@@ -30,7 +30,7 @@ import {
   type VerdictCause,
   waitingFor,
 } from '../../rules.ts';
-import type { MemberStatus } from '../contract/rollout-results.ts';
+import type { MemberStatus, RolloutSentence } from '../contract/rollout-results.ts';
 import { type Advised, adviceOnLeader, furtherReleaseAdvice, isOfRelease, stepBack } from './app-advice.ts';
 
 export interface Described extends Advised {
@@ -385,4 +385,9 @@ export function causeField(causes: ReadonlyMap<string, LikelyCause>, app: string
 
 function described(head: string, { reason, next }: MemberReason, form: TextForm = 'verb'): MemberWords {
   return { text: `${head} ${reason}`, form, reason, next };
+}
+
+/** A sentence without advice, about no single member. */
+export function plainSentence(text: string, mood: RolloutSentence['mood']): RolloutSentence {
+  return { text, next: null, mood, fingerprint: null };
 }

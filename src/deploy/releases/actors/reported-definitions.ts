@@ -1,6 +1,7 @@
 /** Finds the definitions that a report is about. A member that is off or behind runs what an earlier version assigned. */
 
-import { definitionsOf, type Payload, payloadView, type ReportFacts } from '../../../protocol/index.ts';
+import { storedPayload } from '../../../../actors/payloads/stored-history.ts';
+import { definitionsOf, type Payload, type ReportFacts } from '../../../protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 import { appChangesAt } from './app-changes-at.ts';
 
@@ -27,10 +28,8 @@ export function reportedDefinitions(store: DeployStore, current: Payload) {
       if (changes === null || changes.movesMembers) break;
       changed = [...new Set([...changed, ...changes.apps])];
     }
-    if (seq !== report.seq || changed.includes(app)) {
-      const stored = store.payloadAt(report.seq);
-      [payload, seq, changed] = [stored && payloadView(stored.signed.payload), report.seq, []];
-    }
+    if (seq !== report.seq || changed.includes(app))
+      [payload, seq, changed] = [storedPayload(store, report.seq), report.seq, []];
     const definitions = payload && definitionsOf(payload, fingerprint);
     assignedEarlier.set(report, { definitions, changed });
     return definitions?.get(app);

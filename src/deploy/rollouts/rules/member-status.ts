@@ -276,11 +276,15 @@ export function holdsUpWait(
   return state === 'unknown' ? all : !['up-to-date', 'invited', 'revoked'].includes(state);
 }
 
+/** `holdsUpWait` by the member's verdict, for a wait without `all`. */
+export function holdsUpVersion({ state, lostAfter }: MemberVerdict, seq: number): boolean {
+  return holdsUpWait({ state, lostAfterSeq: lostAfter?.seq ?? null }, { seq, all: false });
+}
+
 // g[impl report.through]
 /** No member holds up the wait, and the version has reached another member if any has joined. */
 export function isThrough(own: MemberVerdict | null, others: readonly MemberVerdict[], seq: number): boolean {
-  const holdsUp = ({ state, lostAfter }: MemberVerdict) =>
-    holdsUpWait({ state, lostAfterSeq: lostAfter?.seq ?? null }, { seq, all: false });
+  const holdsUp = (one: MemberVerdict) => holdsUpVersion(one, seq);
   if (own === null || holdsUp(own) || others.some(holdsUp)) return false;
   return others.some(({ hasConfirmed }) => hasConfirmed) || others.every(({ state }) => state === 'invited');
 }

@@ -10,7 +10,7 @@ import { type ChangeProgress, prospectOf } from './change-progress.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import { type GroveNow, outcomeOf } from './member-outcome.ts';
 import { mayHaveApp } from './member-requests.ts';
-import { holdsUpWait } from './member-status.ts';
+import { holdsUpVersion } from './member-status.ts';
 
 // g[impl retry.wait]
 /** The state `rolled-back` says that waiting is of no use for any awaited member. `published`: the payload of the request. */
@@ -52,8 +52,5 @@ function isExpected(
   { app, on, seq, restart }: Retry,
 ): boolean {
   if (restart || on === fp || (heard !== null && troublesOf(heard.report, app).length > 0)) return true;
-  return holdsUpWait(
-    { state: verdict.state, lostAfterSeq: verdict.lostAfter?.seq ?? null },
-    { seq, all: false },
-  );
+  return holdsUpVersion(verdict, seq);
 }
