@@ -4,8 +4,7 @@
  */
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { FleetTroubles } from '../deploy/operate/contract/fleet-results.ts';
-import type { MemberStatus, RolloutCounts } from '../deploy/operate/contract/rollout-results.ts';
-import type { TrialState } from '../deploy/operate/contract/trial-state.ts';
+import type { MemberStatus, RolloutCounts, TrialState } from '../deploy/operate/contract/rollout-results.ts';
 import { residentBytes } from '../files/index.ts';
 import type { GroveState, GroveStatus } from '../operator/index.ts';
 import type { Clock } from '../ports/index.ts';

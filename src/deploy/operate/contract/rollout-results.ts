@@ -5,7 +5,6 @@ import type { AppTrouble, FetchProgress, NextSteps, TextForm } from '../../../pr
 import type { ReportedApps } from '../../../protocol/types.ts';
 import type { MemberState, Outcome } from '../../rules.ts';
 import type { MemberMachine } from './fleet-results.ts';
-import type { TrialState } from './trial-state.ts';
 
 /** One app's failure on all members where it has the same cause. `next` is the advice for the first member. */
 export interface SharedFailure extends NextSteps {
@@ -137,3 +136,16 @@ export interface RolloutCounts extends Pick<Rollout, 'trial'> {
   readonly unhealthy: number;
   readonly isThrough: boolean;
 }
+
+/** The states of a trial, as operators see them. These words are stable. */
+export type TrialState =
+  /** The members take the tried values. */
+  | 'confirming'
+  | 'baking'
+  /** The bake time is over, and the members are asked again. */
+  | 'asking'
+  | 'passed'
+  /** Nothing goes on without an operator, except that a failure still aborts the trial. */
+  | 'paused'
+  | 'promoted'
+  | 'aborted';

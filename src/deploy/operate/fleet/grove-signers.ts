@@ -34,7 +34,7 @@ import type { Payload, Refusal, Result } from '../../../protocol/types.ts';
 import { naturalOrder } from '../../../text/index.ts';
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../apps/index.ts';
 import type { DeployView } from '../../method.ts';
-import type { GroveSigners, MemberSigners } from '../contract/signers-results.ts';
+import type { GroveSigners, MemberSigners } from '../contract/fleet-results.ts';
 
 interface KnownList {
   readonly list: ReportedSigners;

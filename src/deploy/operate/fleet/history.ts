@@ -5,10 +5,11 @@ import { type HistoryEntry, historyEntriesMax, historyOf } from '../../../operat
 import type { ParsedBy } from '../../../operator/method.ts';
 import { countSchema, paramNameSchema, seqSchema } from '../../../operator/schemas.ts';
 import { whoAsked } from '../../../operator/who-asked.ts';
-import { appOfParam, readSignedApp } from '../../../protocol/index.ts';
+import { appOfParam, comparedValue, readSignedApp } from '../../../protocol/index.ts';
 import type { HistoryChange, Refusal, Result } from '../../../protocol/types.ts';
-import type { DeployNode } from '../../method.ts';
+import type { DeployCaller, DeployNode } from '../../method.ts';
 import { appChangesAt } from '../../releases/actors/app-changes-at.ts';
+import { fileChangeLines, fileChanges, type ObjectRef, pinsIn, readManifest } from '../../rules.ts';
 import type { Release } from '../contract/fleet-results.ts';
 import type { ListedChange, ListedVersion } from '../contract/release-results.ts';
 import { answeredAt } from './noted-answers.ts';
@@ -71,4 +72,29 @@ function withReleases(change: HistoryChange, releases: ReadonlyMap<string, Relea
 
 function appOf(change: HistoryChange): string | null {
   return 'kind' in change && change.kind === 'app' ? appOfParam(change.name) : null;
+}
+
+/**
+ * Names the carried files that a change of an app's release changes. The definitions have only the hashes of their lists.
+ * Adds nothing where the leader lacks a list, and for the role `read`, which learns the names of carried files nowhere else.
+ */
+export function withChangedFiles({ node, role }: DeployCaller, change: HistoryChange): ListedChange {
+  if (change.change !== 'param-set' || role === 'read') return change;
+  const [before, after] = [change.old_value, change.new_value].map(
+    (value) => new Map(pinsIn(comparedValue(value ?? '')).map((pin) => [pin.path.trim(), pin])),
+  );
+  const manifestOf = (pin: ObjectRef | undefined) => {
+    if (pin === undefined) return { kind: 'directory', files: [] } as const;
+    const read = readManifest(node.system.uploads.read?.(pin) ?? new Uint8Array());
+    return read.ok ? read.value : null;
+  };
+  const file_lines: string[] = [];
+  for (const path of new Set([...(before?.keys() ?? []), ...(after?.keys() ?? [])])) {
+    const [from, to] = [before?.get(path), after?.get(path)];
+    if (from?.sha256 === to?.sha256) continue;
+    const [earlier, later] = [manifestOf(from), manifestOf(to)];
+    if (earlier === null || later === null) return change;
+    file_lines.push(...fileChangeLines(fileChanges(earlier, later)).map((line) => `${path} ${line.trim()}`));
+  }
+  return { ...change, file_lines };
 }

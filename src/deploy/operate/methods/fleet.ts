@@ -9,9 +9,8 @@ import { type Diagnosis, membersMax, nodeItself, refusalOf } from '../../../prot
 import type { Refusal, Result } from '../../../protocol/types.ts';
 import { type DeployCall, method } from '../../method.ts';
 import { refuseUnknownApp } from '../changes/retry.ts';
-import type { Fleet, MemberApps } from '../contract/fleet-results.ts';
+import type { Fleet, GroveSigners, MemberApps } from '../contract/fleet-results.ts';
 import type { MemberStatus } from '../contract/rollout-results.ts';
-import type { GroveSigners } from '../contract/signers-results.ts';
 import { diagnoseMember } from '../fleet/diagnose.ts';
 import { groveSigners } from '../fleet/grove-signers.ts';
 import { readFleet, readMemberApps } from '../fleet/read-fleet.ts';

@@ -19,8 +19,7 @@ import { describeProblems, type FileProblem } from '../../../text/yaml/index.ts'
 import { isWholeDefinition } from '../../apps/index.ts';
 import { method } from '../../method.ts';
 import { applySettings, setParam, unsetParam } from '../changes/apply.ts';
-import { addToGroup, moveBetweenGroups, removeFromGroup } from '../changes/groups.ts';
-import { renameGroup } from '../changes/rename-group.ts';
+import { addToGroup, moveBetweenGroups, removeFromGroup, renameGroup } from '../changes/groups.ts';
 import {
   applyParams,
   groupParams,

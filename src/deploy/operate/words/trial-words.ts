@@ -4,8 +4,8 @@ import { ctlStep, nextSteps, run, say, type Wording } from '../../../protocol/in
 import type { Payload, Trial } from '../../../protocol/types.ts';
 import { spanText } from '../../../text/index.ts';
 import { setbacksMax } from '../../apps/rules/index.ts';
+import type { TrialState } from '../contract/rollout-results.ts';
 import type { TrialStatus } from '../contract/trial-results.ts';
-import type { TrialState } from '../contract/trial-state.ts';
 
 /** The fields of a trial's status that its sentence is made from. */
 export type TrialSummary = Pick<

@@ -3,8 +3,10 @@
 import {
   arrivingApps,
   assignedApps,
+  changedNames,
   countFollowers,
   detailsOf,
+  failsApartFrom,
   listedAppsOf,
   readableValues,
   triedNames,
@@ -12,6 +14,7 @@ import {
 } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
 import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
+import { cannotRunAny } from '../../rollouts/rules/app-readiness.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
 
 // g[impl trial.kept-values]
@@ -39,4 +42,17 @@ export function keptNames(
 export function endedApps({ fp }: JudgedMember, tried: Payload, current: Payload): readonly string[] {
   const arrived = arrivingApps(withoutTrial(tried), tried, fp);
   return [...arrived.keys()].filter((name) => !assignedApps(current, fp).has(name));
+}
+
+// g[impl trial.other-failures]
+/** The member has taken the promoted change, and fails only in apps whose values the change left as they were. */
+export function failsOtherwise({ fp, evidence, verdict }: JudgedMember, tried: Payload): boolean {
+  const { trial, ...before } = tried;
+  const report = evidence.heard?.report;
+  if (trial === undefined || report === undefined) return false;
+  if (verdict.state !== 'failing' || (verdict.cause !== null && verdict.cause !== 'no-signers')) return false;
+  if (report.apps.waiting > 0 || report.problems.includes('upgrade-needed')) return false;
+  const names = changedNames(before, { ...tried, trial: { ...trial, members: [fp] } }, fp);
+  if (cannotRunAny(evidence, names)) return false;
+  return (verdict.cause === 'no-signers' && report.apps.failing === 0) || failsApartFrom(report, names);
 }

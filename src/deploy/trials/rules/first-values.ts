@@ -19,7 +19,7 @@ import {
 import type { Payload, Place, Value } from '../../../protocol/types.ts';
 import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
-import { isOwnPlace } from './own-values.ts';
+import { isOwnPlace } from './changed-places.ts';
 
 export type WantedPlace = Place & Pick<Value, 'kind'>;
 
