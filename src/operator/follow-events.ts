@@ -1,7 +1,8 @@
 /** Reads a node's events through its restarts, for `events` of the command line and of a client. */
 
 import type { Refused } from '../protocol/index.ts';
-import type { EventLine, OperatorClient } from './client.ts';
+import type { OperatorClient } from './client.ts';
+import type { EventLine } from './line-reader.ts';
 import { OperatorError, type OperatorFailure } from './operator-error.ts';
 import { pause } from './pause.ts';
 

@@ -13,7 +13,7 @@ import {
   parseTimestamp,
   refusalOf,
 } from '../protocol/index.ts';
-import type { Json, Refusal, Result } from '../protocol/types.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
 import { knownAddresses, signedPayloadOf } from './grove-view.ts';
 import type { NodeView } from './node-view.ts';
 import type { PeerStatus, ServedNode } from './served-node.ts';
@@ -63,6 +63,7 @@ export function buildInvite(
     .filter(({ address, fingerprint }) => inviteFromParts(address, fingerprint, status.leader_fp).ok)
     .slice(0, inviteInvitersMax - names.length);
   if (inviters.length === 0) return refusalOf('no-address');
+  const { recovery_key } = isObject(payload.value.payload) ? payload.value.payload : {};
   return {
     ok: true,
     value: {
@@ -71,7 +72,7 @@ export function buildInvite(
       leader_fp: status.leader_fp,
       leader_key: payload.value.leader_key,
       grove_id: status.grove_id,
-      ...recoveryKeyOf(payload.value.payload),
+      ...(typeof recovery_key === 'string' && { recovery_key }),
     },
   };
 }
@@ -92,11 +93,6 @@ function addressesOf(peer: PeerStatus): readonly string[] {
     : [];
   const second = ofOtherVersion.find((address) => !isPrivateAddress(address)) ?? ofOtherVersion[0];
   return [best, second, known.find(isNamedAddress)].filter((address) => address !== undefined);
-}
-
-function recoveryKeyOf(payload: Json): Pick<Invite, 'recovery_key'> {
-  const key = isObject(payload) ? payload.recovery_key : undefined;
-  return typeof key === 'string' ? { recovery_key: key } : {};
 }
 
 // g[impl enrolment.reachable]

@@ -1,25 +1,23 @@
 /** Reads lines of JSON from one unidirectional stream, whose data may arrive in any pieces. */
-import { closeCodes } from '../protocol/index.ts';
+import { closeCodes, isObject } from '../protocol/index.ts';
 import type { Json } from '../protocol/types.ts';
+import { ByteQueue } from '../transport/index.ts';
 import type { Stream } from '../transport/types.ts';
 import { eventLineBytesMax } from './limits.ts';
 
-type Line = { readonly type: string } & { readonly [key: string]: Json };
+/** `type` is `gap` (with `from` and `to`) when events are missing. */
+export type EventLine = { readonly type: string } & { readonly [key: string]: Json };
 
 export class LineReader {
-  readonly ended: Promise<void>;
-  readonly #onLine: (line: Line) => void;
-  #settle: () => void = () => {};
+  readonly #ending = Promise.withResolvers<void>();
+  readonly ended = this.#ending.promise;
+  readonly #onLine: (line: EventLine) => void;
   #stream: Stream | null = null;
   #over = false;
-  #pending: Uint8Array[] = [];
-  #pendingBytes = 0;
+  readonly #pending = new ByteQueue();
 
-  constructor(onLine: (line: Line) => void) {
+  constructor(onLine: (line: EventLine) => void) {
     this.#onLine = onLine;
-    this.ended = new Promise((resolve) => {
-      this.#settle = resolve;
-    });
   }
 
   get over(): boolean {
@@ -49,35 +47,30 @@ export class LineReader {
 
   #finish(): void {
     this.#over = true;
-    this.#pending = [];
-    this.#settle();
+    this.#pending.take();
+    this.#ending.resolve();
   }
 
   #take(bytes: Uint8Array): void {
     let start = 0;
     for (let at = bytes.indexOf(10); at !== -1; at = bytes.indexOf(10, start)) {
-      const line = Buffer.concat([...this.#pending, bytes.subarray(start, at)]).toString('utf8');
-      this.#pending = [];
-      this.#pendingBytes = 0;
+      this.#pending.push(bytes.subarray(start, at));
       start = at + 1;
       if (this.#over) return;
-      this.#deliver(line);
+      this.#deliver(Buffer.from(this.#pending.take()).toString('utf8'));
     }
-    this.#pendingBytes += bytes.length - start;
     if (start < bytes.length) this.#pending.push(bytes.subarray(start));
-    if (this.#pendingBytes > eventLineBytesMax) this.end();
+    if (this.#pending.length > eventLineBytesMax) this.end();
   }
 
   #deliver(text: string): void {
-    let line: unknown;
+    let line: Json;
     try {
       line = JSON.parse(text);
     } catch {
       this.end();
       return;
     }
-    if (typeof line === 'object' && line !== null && 'type' in line && typeof line.type === 'string') {
-      this.#onLine(line as Line);
-    }
+    if (isObject(line) && typeof line.type === 'string') this.#onLine(line as EventLine);
   }
 }

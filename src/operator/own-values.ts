@@ -8,9 +8,6 @@ import type { ParamStatus } from './results.ts';
 import type { ValueSource } from './settings/types.ts';
 import { showValue, sourceOf } from './settings/views.ts';
 
-/** By the name of the param. */
-export type Sources = ReadonlyMap<string, ValueSource>;
-
 type OwnParts = Pick<NodeView, 'system' | 'store' | 'ownFingerprint'>;
 
 /** By the payload that has removed the node. The search reads the history. */
@@ -39,8 +36,8 @@ function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnPart
   return { ...current, params, secrets: [], values: [] };
 }
 
-/** Empty outside a grove. */
-export function ownSources(parts: OwnParts): Sources {
+/** By the name of the param. Empty outside a grove. */
+export function ownSources(parts: OwnParts): ReadonlyMap<string, ValueSource> {
   const payload = ownPayload(parts);
   if (payload === null) return new Map();
   return new Map(

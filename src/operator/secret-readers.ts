@@ -10,6 +10,7 @@ import {
   leaderAndStandbys,
   levelSecrets,
   lostReaders,
+  memberFingerprints,
   newSecrets,
   secretsByKey,
   secretsOf,
@@ -137,8 +138,7 @@ function isReader(secret: Secret, fingerprint: string): boolean {
 
 // g[impl secret.exposed]
 function ofRemoved(node: ServedNode, before: Payload, after: Payload): readonly SecretAdvice[] {
-  const removed = new Set(before.members.map(({ fp }) => fp));
-  for (const { fp } of after.members) removed.delete(fp);
+  const removed = new Set(memberFingerprints(before)).difference(new Set(memberFingerprints(after)));
   return removed.size === 0 ? [] : exposedInStatus(node, (fingerprint) => removed.has(fingerprint));
 }
 

@@ -71,16 +71,13 @@ export function refuseStrandingAll(
     wasDialled: status.was_dialled === true,
     listedBy,
   };
-  return goneHubs.flatMap(
-    (hub) => lastHubGuard(hub, strandedWithout(fleet, hub.fingerprint, successorAt)) ?? [],
-  );
-}
-
-function lastHubGuard(hub: Named, stranded: readonly Named[]): Refused | null {
-  if (stranded.length === 0) return null;
-  const names = stranded.map(({ label }) => printable(label, 64));
-  const facts = { hub: printable(hub.label, 64), labels: fewOf(names, namedMax) };
-  return guarded('last-hub', facts, { stranded: stranded.map(({ fingerprint }) => fingerprint) });
+  return goneHubs.flatMap((hub) => {
+    const stranded = strandedWithout(fleet, hub.fingerprint, successorAt);
+    if (stranded.length === 0) return [];
+    const names = stranded.map(({ label }) => printable(label, 64));
+    const facts = { hub: printable(hub.label, 64), labels: fewOf(names, namedMax) };
+    return guarded('last-hub', facts, { stranded: stranded.map(({ fingerprint }) => fingerprint) });
+  });
 }
 
 export function strandedWithout(

@@ -22,13 +22,9 @@ export const keysMethods = {
     result: result<readonly ListedKey[]>(),
     run: ({ keys }) => {
       const unconfirmed = new Set(keys.unconfirmed().map(({ fingerprint }) => fingerprint));
-      const value = keys.list().map(({ fingerprint, label, role, source }) => ({
-        fingerprint,
-        label,
-        role,
-        source,
-        ...(unconfirmed.has(fingerprint) ? { unconfirmed: true } : {}),
-      }));
+      const value = keys
+        .list()
+        .map((key) => (unconfirmed.has(key.fingerprint) ? { ...key, unconfirmed: true } : key));
       return { ok: true, value };
     },
   }),

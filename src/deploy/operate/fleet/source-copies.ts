@@ -33,14 +33,8 @@ export function singleCopyAdvice(parts: DeployView): readonly Advice[] {
     fingerprint === parts.ownFingerprint ? [] : [report],
   );
   const single = unheldSources([...named], reports).filter((sha256) => holdings.get(sha256)?.isWhole);
-  return single.length === 0
-    ? []
-    : [
-        problemOf(
-          'source-only-here',
-          single.map((sha256) => nameOf(parts, sha256)),
-        ),
-      ];
+  const names = single.map((sha256) => nameOf(parts, sha256));
+  return names.length === 0 ? [] : [problemOf('source-only-here', names)];
 }
 
 /** `site/ of kiosk`. */

@@ -4,7 +4,6 @@ import { isSealed, problemOf, valuesOf } from '../../../protocol/index.ts';
 import { awaitsPeer } from '../../apps/actors/absence.ts';
 import { failureCode, isPutOff, isTriedAgain } from '../../apps/rules/index.ts';
 import type { DeployView } from '../../method.ts';
-import type { AppRow } from '../../ports.ts';
 
 /** Of each sort; more say no more. */
 const appProblemsMax = 10;
@@ -71,6 +70,10 @@ export function appProblems(parts: DeployView): readonly Problem[] {
   const fetches = [...parts.system.fetches.all()].flatMap(([app, { code, fetch }]) =>
     code === 'fetching' ? [] : [problemOf(code, app, fetch)],
   );
+  // Files that differ. Apps that are repairing them or have failed are reported elsewhere.
+  const differing = rows
+    .filter((row) => row.filesState === 'differs' && row.pendingRun === null && row.lastError === null)
+    .map((row) => problemOf('file-differs', { app: row.definition.name, difference: row.difference ?? '' }));
   return [
     refused,
     failing,
@@ -80,7 +83,7 @@ export function appProblems(parts: DeployView): readonly Problem[] {
     windows,
     fetches,
     misfits,
-    differing(rows),
+    differing,
     parts.system.survey.shared(rows).map((file) => problemOf('file-shared', file)),
   ].flatMap((some) => some.slice(0, appProblemsMax));
 }
@@ -90,14 +93,4 @@ function isUnreadableSecret(parts: DeployView, name: string): boolean {
   if (payload === null) return false;
   const value = valuesOf(payload, parts.ownFingerprint).find((own) => own.name === name);
   return value !== undefined && isSealed(value) && parts.system.openSecret(payload, value) === null;
-}
-
-/** Files that differ. Apps that are repairing them or have failed are reported elsewhere. */
-function differing(rows: readonly AppRow[]): readonly Problem[] {
-  return rows.flatMap(
-    ({ definition: { name }, pendingRun, lastError, filesState, difference }): Problem[] => {
-      if (filesState !== 'differs' || pendingRun !== null || lastError !== null) return [];
-      return [problemOf('file-differs', { app: name, difference: difference ?? '' })];
-    },
-  );
 }

@@ -1,6 +1,6 @@
 /** This node's apps as operators see them. */
 
-import { ownSources, type Sources } from '../../../operator/own-values.ts';
+import { ownSources } from '../../../operator/own-values.ts';
 import { formatTimestamp, groupedBy, type Refusal, type Result, refusalOf } from '../../../protocol/index.ts';
 import { windowSigns } from '../../apps/actors/app-windows.ts';
 import { markOf } from '../../apps/index.ts';
@@ -55,13 +55,6 @@ export function showApp(node: DeployView, app: string): Result<AppView, Refusal>
   return row === null ? refusalOf('no-app', app) : { ok: true, value: viewOf(node, row) };
 }
 
-export function listMappings(node: DeployView): Result<readonly MappingView[], Refusal> {
-  const { apps } = node.store;
-  return apps.groveId() === null
-    ? refusalOf('no-grove')
-    : { ok: true, value: mappingViews(apps, ownSources(node)) };
-}
-
 /** Newest first. */
 export async function overwrittenFiles(
   { store, machine, kept = nothingKept }: DeployView,
@@ -84,13 +77,14 @@ export async function overwrittenText(
   { system, store, machine, kept = nothingKept }: DeployView,
   app: string,
   name: string,
-): Promise<Result<string, Refusal>> {
+): Promise<Result<{ readonly text: string }, Refusal>> {
   const row = store.apps.app(app);
   if (row === null) return refusalOf('no-app', app);
   const refused = machine?.refuseKept(row.definition);
   if (refused) return refused;
   const bytes = await kept.read(app, name);
-  if (bytes !== null) return { ok: true, value: system.survey.withoutSecrets(row, bytes.toString()) };
+  if (bytes !== null)
+    return { ok: true, value: { text: system.survey.withoutSecrets(row, bytes.toString()) } };
   const withheld = (await kept.list(app)).find((file) => file.name === name);
   const message = withheld
     ? `that copy is binary or has more than 8 MiB and may hold secrets: read ${withheld.path} on the machine`
@@ -202,10 +196,13 @@ function checkView({ name, passed, exitCode, output }: CheckResult) {
 }
 
 /** Answers `grove mappings`: whether the value of each followed param has reached its app. */
-function mappingViews(apps: DeployStore['apps'], sources: Sources): readonly MappingView[] {
+export function listMappings(node: DeployView): Result<readonly MappingView[], Refusal> {
+  const { apps } = node.store;
+  if (apps.groveId() === null) return refusalOf('no-grove');
+  const sources = ownSources(node);
   const known = new Map<string, MappedApp | null>();
   const running = apps.running();
-  return apps.mappings().map((mapping) => {
+  const value = apps.mappings().map((mapping) => {
     const mappedApp = known.getOrInsertComputed(mapping.app, (name) =>
       mappedAppOf(apps, name, running.get(name)),
     );
@@ -213,6 +210,7 @@ function mappingViews(apps: DeployStore['apps'], sources: Sources): readonly Map
     const names = { app, app_param: appParam, grove_param: groveParam, applied_seq: appliedSeq };
     return { ...names, ...stateOfMapping(mapping, mappedApp), ...sources.get(groveParam) };
   });
+  return { ok: true, value };
 }
 
 interface MappedApp extends AppRow {

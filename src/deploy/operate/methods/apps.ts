@@ -99,8 +99,8 @@ export const appsMethods = {
       const file = parseDefinitionFile(text);
       if (!file.ok) return refuseMistakes(file.problems);
       const { definition, warnings } = file;
-      if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
-      const refused = dry_run ? null : refuseMisfits(call, definition, accept);
+      const refused =
+        refuseFromAfar(call, definition) ?? (dry_run ? null : refuseMisfits(call, definition, accept));
       if (refused !== null) return refused;
       const left = filesLeft(showApp(call.node, definition.name), definition);
       const outcome: Result<AppApplied | AppPreviewed, Refusal> = dry_run
@@ -143,10 +143,7 @@ export const appsMethods = {
     storesNothing: true,
     params: () => z.strictObject({ app: paramNameSchema, name: z.string() }),
     result: result<{ readonly text: string }>(),
-    run: async (call, { app, name }) => {
-      const text = await overwrittenText(call.node, app, name);
-      return text.ok ? { ok: true, value: { text: text.value } } : text;
-    },
+    run: (call, { app, name }) => overwrittenText(call.node, app, name),
   }),
   /** Runs the app's install command. */
   '/apps/install/invoke': method({
@@ -267,21 +264,17 @@ async function create<Field extends keyof Settled>(
   doubts: readonly string[],
   accept?: readonly string[],
 ): Promise<Result<Pick<Settled, Field> & Warned, Refusal>> {
-  if (isSystemAppFromAfar(call, definition)) return notFromAfar(definition);
-  const refused = refuseMisfits(call, definition, accept);
+  const refused = refuseFromAfar(call, definition) ?? refuseMisfits(call, definition, accept);
   if (refused !== null) return refused;
   const created = await ask(call, definition.name, { what: 'create', definition }, answered);
   return withWarnings(call, created, definition, doubts);
 }
 
 /** Only a request with the local key has a user of the system. */
-function isSystemAppFromAfar({ actor }: DeployCall, { user }: AppDefinition): boolean {
-  return user !== undefined && actor.user === undefined;
-}
-
-function notFromAfar({ name: app, user }: AppDefinition): Refused {
+function refuseFromAfar({ actor }: DeployCall, { name: app, user }: AppDefinition): Refused | null {
+  if (user === undefined || actor.user !== undefined) return null;
   const message = `${app} has \`user: ${user}\`, and a system app is not installed over the network or from the page: copy the file to the node's machine, and run \`sudo seedling-ctl apps apply FILE\` there`;
-  return { ok: false, reason: { code: 'requirements_invalid', message, details: { app } } };
+  return refuse('requirements_invalid', message, { app });
 }
 
 function placed(doubts: readonly FileProblem[]): readonly string[] {
