@@ -11,16 +11,19 @@ import {
   describePlace,
   formatTimestamp,
   handOverMs,
+  isShortOfBytes,
   levelSecrets,
+  memoized,
   parseTimestamp,
   problemOf,
+  type Room,
+  roomOf,
 } from '../protocol/index.ts';
 import type { Payload } from '../protocol/types.ts';
 import type { ControlSources } from './control-sources.ts';
 import { exposedSecrets } from './exposed-secrets.ts';
 import { singleHubAdvice } from './reach.ts';
 import { recoveryKeyNeeded } from './removals.ts';
-import { roomAdvice } from './room.ts';
 
 export function findAdvice(parts: ControlSources & DeployView): readonly Advice[] {
   const { system, store, clock } = parts;
@@ -89,4 +92,13 @@ function unreadableSecretsAdvice(
     );
     return [problemOf('secrets-unreadable', places, { hasLevels })];
   });
+}
+
+/** The room that is left in the payload, for `status`. Measuring prints the whole payload, and the result is the same until the next one. */
+export const roomLeft = memoized((payload: Payload): Room => roomOf(payload));
+
+// g[impl payload.room]
+function roomAdvice(payload: Payload): readonly Advice[] {
+  const room = roomLeft(payload);
+  return room.is_low ? [problemOf('room-low', { ...room, isShortOfBytes: isShortOfBytes(payload) })] : [];
 }

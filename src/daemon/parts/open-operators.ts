@@ -15,7 +15,7 @@ import {
   serveOperators,
 } from '../../operator/index.ts';
 import type { NodeLog } from '../../ports/index.ts';
-import { leaderClockAhead } from '../../problems/leader-clock.ts';
+import { leaderClockAhead } from '../../problems/clocks.ts';
 import { keysProblems } from '../../problems/operator-keys.ts';
 import type { Endpoint } from '../../transport/index.ts';
 import { debugState } from '../control/debug-state.ts';

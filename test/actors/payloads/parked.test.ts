@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { GroveStore } from '../../../src/ports/index.ts';
-import { leaderClockAhead } from '../../../src/problems/leader-clock.ts';
+import { leaderClockAhead } from '../../../src/problems/clocks.ts';
 import { findProblems } from '../../../src/problems/problems.ts';
 import { StoreError } from '../../../src/store/index.ts';
 import { forged, HandMadePeer } from '../hand-made-peer.ts';
