@@ -1,5 +1,5 @@
 /** What one change costs, beside the release. Each build runs a fleet of its own, and they take turns, so that a busy machine slows both alike. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { builds, noWorse, released } from '../../lib/builds.mjs';
@@ -15,15 +15,8 @@ const settleMs = 1_500;
 const warmUps = 2;
 
 const setUnfollowed = (round) => ['set', 'note', `note-${round}`, '--accept=holding'];
-/** Of the measured param, or the leader need not judge the trial's end. The site is off, so the trial outlasts the measurement. */
-const beginTrial = [
-  ...setShared('tried'),
-  '--on',
-  'site-9',
-  '--try-on',
-  'site-9',
-  '--accept=untried,unwatched',
-];
+/** nginx follows this value and each site's own name, so it is resolved anew for every site. */
+const setUpstream = (round) => ['set', 'site-upstream', `127.0.0.1:${9_000 + round}`, '--accept=holding'];
 
 /** Returns a section of the report. */
 export async function benchOneChange({ members: [, sites], repeats, commands, publishes }, log) {
@@ -33,6 +26,7 @@ export async function benchOneChange({ members: [, sites], repeats, commands, pu
     const roots = builds.map((build) => join(root, build));
     const fill = ({ leader }) => leader.ctl(...setUnfollowed('first'));
     await Promise.all(roots.map((one) => buildFleet(one, sites, released, { fill })));
+    log('scale: changes in both fleets');
     const data = await measureFleets(roots, builds, { repeats, commands });
     log('scale: five daemons');
     const small = await measureSmallGrove(root, builds, publishes / 5, { size: 5, standing: 10 });
@@ -58,11 +52,25 @@ export function measureFleets([oneRoot, otherRoot], [one, other], { repeats, com
         unfollowed: await costsOf(fleets, repeats, setUnfollowed),
         apply: await costsOf(fleets, commands, (round, fleet) => applyOne(fleet, round)),
       };
-      await Promise.all(fleets.map(({ leader }) => leader.ctl(...beginTrial)));
-      const besideTrial = await costsOf(fleets, repeats, (round) => setShared(`beside-${round}`));
-      return { ...alone, besideTrial };
+      await Promise.all(fleets.map(tryRelease));
+      return { ...alone, besideTrial: await costsOf(fleets, repeats, setUpstream) };
     }),
   );
+}
+
+/** The leader then judges `setUpstream` against both releases of nginx. The site is off, so the trial outlasts the measurement. */
+async function tryRelease({ leader, place }) {
+  const file = join(place, 'repository/nginx.yaml');
+  appendFileSync(file, '# The next release.\n');
+  await leader.ctl('apps', 'sign', file, '--key', join(place, 'repository/key'));
+  await leader.ask('/grove/params/set', {
+    name: 'app-nginx',
+    kind: 'app',
+    value: readFileSync(`${file}.signed`, 'utf8'),
+    on: 'sites',
+    try_on: ['site-9'],
+    accept: ['holding', 'untried', 'unwatched'],
+  });
 }
 
 /** Medians, because the checks of a member's apps fall into some rounds. */
@@ -85,7 +93,11 @@ async function costsOf(fleets, repeats, wordsOf) {
 function tableOf(sites, { shared, besideTrial, own, unfollowed, apply, small }) {
   const rows = [
     ['a shared `set`, leader', shared.leader, noWorse],
-    ['the same beside a trial', besideTrial.leader, 1.3],
+    [
+      "a shared `set` beside a trial of a release that also follows each site's value",
+      besideTrial.leader,
+      1.3,
+    ],
     ["one site's `set`, leader", own.leader, noWorse],
     ['a value that no app follows, leader', unfollowed.leader, noWorse],
     ['the same, member', unfollowed.member, noWorse],

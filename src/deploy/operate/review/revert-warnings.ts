@@ -122,10 +122,12 @@ export async function keptData(review: Review): Promise<readonly Verdict[]> {
   const { node, way, before, next } = review;
   if (!mayMoveApps(review)) return [];
   const steps = [...definitionSteps(before, next), ...(await stepsAfterGap(node, before, next))];
-  return steps.flatMap(({ name, left, next }): readonly Verdict[] => {
-    const app = next.name;
+  return steps.flatMap(({ name, ...texts }): readonly Verdict[] => {
+    const [was, is] = [assignedDefinition(texts.left), assignedDefinition(texts.next)];
+    if (!was.ok || !is.ok) return [];
+    const app = is.definition.name;
     const said = (find: typeof dataLosses) =>
-      find(left, next).map(
+      find(was.definition, is.definition).map(
         (text): Finding => ({ code: 'definition', app, name, message: `${app}: ${text}` }),
       );
     const lost = ({ message }: Finding) => guarded('kept-data', { loss: message });
@@ -158,12 +160,7 @@ function definitionSteps(before: Payload, after: Payload) {
   return [...alike].flatMap(([held, later]) =>
     [...later]
       .flatMap((apps) => [...apps])
-      .flatMap(([name, value]) => {
-        if (held.get(name) === value) return [];
-        const left = assignedDefinition(held.get(name) ?? '');
-        const next = assignedDefinition(value);
-        return left.ok && next.ok ? [{ name, left: left.definition, next: next.definition }] : [];
-      }),
+      .flatMap(([name, next]) => (held.get(name) === next ? [] : { name, left: held.get(name) ?? '', next })),
   );
 }
 

@@ -13,7 +13,6 @@ import {
   payloadView,
 } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
-import { assignedDefinition } from '../../apps/index.ts';
 import type { DeployNode } from '../../method.ts';
 import { appChangesAt } from '../../releases/actors/app-changes-at.ts';
 import { scopeReleasesAt } from '../../rules.ts';
@@ -62,8 +61,5 @@ export async function stepsAfterGap({ store, clock }: DeployNode, before: Payloa
       return left === undefined;
     });
   }
-  return steps.flatMap(({ name, ...texts }) => {
-    const [left, next] = [assignedDefinition(texts.left), assignedDefinition(texts.next)];
-    return left.ok && next.ok ? [{ name, left: left.definition, next: next.definition }] : [];
-  });
+  return steps;
 }
