@@ -15,8 +15,9 @@ const settleMs = 1_500;
 const warmUps = 2;
 
 const setUnfollowed = (round) => ['set', 'note', `note-${round}`, '--accept=holding'];
-/** nginx follows this value and each site's own name, so it is resolved anew for every site. */
+/** nginx follows this value and each site's own name, so beside its trial all sites are checked against both releases. */
 const setUpstream = (round) => ['set', 'site-upstream', `127.0.0.1:${9_000 + round}`, '--accept=holding'];
+const previewRollback = ['apps', 'rollback', 'chrony', '--dry-run'];
 
 /** Returns a section of the report. */
 export async function benchOneChange({ members: [, sites], repeats, commands, publishes }, log) {
@@ -32,7 +33,7 @@ export async function benchOneChange({ members: [, sites], repeats, commands, pu
     const small = await measureSmallGrove(root, builds, publishes / 5, { size: 5, standing: 10 });
     data.small = small.map((nodes) => nodes.reduce((sum, ms) => sum + ms));
     const notes = [
-      `One change: processor time through the command line and the ${settleMs} ms after it, the median of ${repeats}, or ${commands} for \`apply\`. The five daemons are summed.`,
+      `One change: processor time through the command line and the ${settleMs} ms after it, the median of ${repeats}, or ${commands} for \`apply\` and the rollback. The five daemons are summed.`,
     ];
     return { tables: [tableOf(sites, data)], notes, data };
   } finally {
@@ -52,25 +53,29 @@ export function measureFleets([oneRoot, otherRoot], [one, other], { repeats, com
         unfollowed: await costsOf(fleets, repeats, setUnfollowed),
         apply: await costsOf(fleets, commands, (round, fleet) => applyOne(fleet, round)),
       };
-      await Promise.all(fleets.map(tryRelease));
-      return { ...alone, besideTrial: await costsOf(fleets, repeats, setUpstream) };
+      await Promise.all(fleets.map(publishOrdered));
+      const rollback = await costsOf(fleets, commands, () => previewRollback);
+      // The site is off, so the trial outlasts the measurement.
+      const tried = { try_on: ['site-9'], accept: ['holding', 'untried', 'unwatched'] };
+      await Promise.all(fleets.map((fleet) => publishRelease(fleet, 'nginx', '# On trial.', tried)));
+      return { ...alone, rollback, besideTrial: await costsOf(fleets, repeats, setUpstream) };
     }),
   );
 }
 
-/** The leader then judges `setUpstream` against both releases of nginx. The site is off, so the trial outlasts the measurement. */
-async function tryRelease({ leader, place }) {
-  const file = join(place, 'repository/nginx.yaml');
-  appendFileSync(file, '# The next release.\n');
+/** The sites that are off lack these releases and all versions of the earlier rows. */
+async function publishOrdered(fleet) {
+  await publishRelease(fleet, 'nginx', 'after: [chrony]');
+  await publishRelease(fleet, 'chrony', '# The next release.');
+  await publishRelease(fleet, 'nginx', '# The next release.');
+}
+
+async function publishRelease({ leader, place }, app, addedLine, options = { accept: ['holding'] }) {
+  const file = join(place, `repository/${app}.yaml`);
+  appendFileSync(file, `${addedLine}\n`);
   await leader.ctl('apps', 'sign', file, '--key', join(place, 'repository/key'));
-  await leader.ask('/grove/params/set', {
-    name: 'app-nginx',
-    kind: 'app',
-    value: readFileSync(`${file}.signed`, 'utf8'),
-    on: 'sites',
-    try_on: ['site-9'],
-    accept: ['holding', 'untried', 'unwatched'],
-  });
+  const value = readFileSync(`${file}.signed`, 'utf8');
+  await leader.ask('/grove/params/set', { name: `app-${app}`, kind: 'app', value, on: 'sites', ...options });
 }
 
 /** Medians, because the checks of a member's apps fall into some rounds. */
@@ -90,7 +95,7 @@ async function costsOf(fleets, repeats, wordsOf) {
   return { leader: middle('leader'), member: middle('member') };
 }
 
-function tableOf(sites, { shared, besideTrial, own, unfollowed, apply, small }) {
+function tableOf(sites, { shared, besideTrial, own, unfollowed, apply, rollback, small }) {
   const rows = [
     ['a shared `set`, leader', shared.leader, noWorse],
     [
@@ -102,6 +107,7 @@ function tableOf(sites, { shared, besideTrial, own, unfollowed, apply, small }) 
     ['a value that no app follows, leader', unfollowed.leader, noWorse],
     ['the same, member', unfollowed.member, noWorse],
     ['`apply` with one changed value, leader', apply.leader, noWorse],
+    ['the preview of a rollback for which a later app waits, leader', rollback.leader, 2],
     ['a change among five daemons with ten params', small, noWorse],
   ];
   return table(

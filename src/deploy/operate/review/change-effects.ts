@@ -7,6 +7,7 @@ import {
   isSealed,
   likenessIn,
   listedValue,
+  memoized,
   printable,
   readableValues,
   valueNames,
@@ -80,22 +81,21 @@ function changedValuesText(node: DeployNode, before: Payload, after: Payload, fp
     const [was, is] = [earlier.get(name), later.get(name)];
     // A renamed group has its secrets sealed anew.
     const secret = open(before, was);
-    return secret !== null && secret === open(after, is)
-      ? []
-      : [`${name} changes from ${shown(was)} to ${shown(is)}`];
+    if (secret !== null && secret === open(after, is)) return [];
+    return `${name} changes from ${was ? shown(was) : 'no value'} to ${is ? shown(is) : 'no value'}`;
   });
   return someOf(texts);
 }
 
-function shown(value: Value | undefined): string {
-  if (value === undefined) return 'no value';
+/** Once for each value, because a group may have 2,000 members, and a definition is hashed. */
+const shown = memoized((value: Value): string => {
   const level = value.on ?? 'the grove';
   if (isSealed(value)) return `the secret of ${level}`;
   if (value.kind === 'app') return listedValue(value);
   return secretIn(value.name, value.value) === null
     ? `"${printable(value.value, valueCharactersMax)}"`
     : `the value of ${level}`;
-}
+});
 
 export function someOf(texts: readonly string[]): string {
   return fewOf(texts, namedMax);

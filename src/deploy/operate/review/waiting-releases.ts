@@ -4,6 +4,7 @@
  *
  * The order comes from the definitions, and not from the waits that members report: a member that is off reports no wait, but will get both releases.
  */
+import { passTurn } from '../../../operator/turns.ts';
 import {
   appOfParam,
   assignedApps,
@@ -23,57 +24,64 @@ import {
 import type { Payload } from '../../../protocol/types.ts';
 import { assignedDefinition } from '../../apps/index.ts';
 import { leadsBack } from '../../apps/rules/index.ts';
+import { appChangesAt } from '../../releases/actors/app-changes-at.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
-import {
-  definitionOutcome,
-  downFrom,
-  type EffectOf,
-  type JudgedMember,
-  revertTogether,
-  troublesOf,
-} from '../../rules.ts';
+import { definitionOutcome, downFrom, type JudgedMember, revertTogether, troublesOf } from '../../rules.ts';
 import { effectReader } from '../fleet/version-effects.ts';
 import { stepBack } from '../words/app-advice.ts';
 import type { Review } from './review.ts';
 
 type Assigned = ReturnType<typeof assignedApps>;
 
-interface Versions {
-  readonly effectOf: EffectOf;
-  /** Null for a version that the history has lost. */
-  payloadAt(seq: number): Payload | null;
-}
+type Versions = ReturnType<typeof versionsUpTo>;
 
 // g[impl order.way-back]
-export function waitingReleases(review: Review): Objections {
+export async function waitingReleases(review: Review): Promise<Objections> {
   const { node, before, next } = review;
   const orderOn = (fp: string) => stayingAfter(assignedApps(before, fp))(assignedApps(next, fp));
   if (!mayGetOtherApps(before, next).some(({ fp }) => orderOn(fp).length > 0)) return [];
-  const payloads = new Map<number, Payload | null>([[before.seq, before]]);
-  const read = (seq: number) => {
-    const stored = node.store.payloadAt(seq);
-    return stored && payloadView(stored.signed.payload);
-  };
-  const effectOf = effectReader(node.store);
-  const versions = { effectOf, payloadAt: (seq: number) => payloads.getOrInsertComputed(seq, read) };
+  const versions = versionsUpTo(review);
+  const { effectOf } = versions;
   const members = verdictsOf(node.system, node.clock)?.members ?? [];
-  const found = members.flatMap((member) =>
-    orderOn(member.fp).flatMap(({ app, later }) => {
-      const waiting = later.filter((one) => isFreed(review, versions, member, { app, waiting: one }));
-      if (waiting.length === 0) return [];
+  const found = [];
+  for (const member of members)
+    for (const { app, later } of orderOn(member.fp)) {
+      const waiting: string[] = [];
+      for (const one of later) if (await isFreed(review, versions, member, app, one)) waiting.push(one);
+      if (waiting.length === 0) continue;
       const brings = (seq: number) => effectOf(seq)?.changedFor(member.fp, [paramOfApp(app)]).length;
       const seq = downFrom(effectOf, before.seq, 0).find(brings);
       const history = { members, effectOf, newestSeq: before.seq };
       const step = seq && stepBack({ seq, revert: revertTogether(seq, [app, ...waiting], member, history) });
       const wayBack = step || ctlStep('grove revert', 'N', ...[app, ...waiting].map(paramOfApp));
-      return [{ app, waiting: someOf(waiting), wayBack, label: member.label }];
-    }),
-  );
+      found.push({ app, waiting: someOf(waiting), wayBack, label: member.label });
+    }
   return [
     ...groupedBy(found, ({ app, waiting, wayBack }) => [app, waiting, wayBack.text].join()).values(),
   ].map((alike) =>
     guarded('waiting-release', { ...alike[0], labels: someOf(alike.map(({ label }) => label)) }),
   );
+}
+
+/** A large grove's payload takes a tenth of a second to read, so the stored scopes tell which versions are worth it. */
+function versionsUpTo({ node: { store }, before }: Review) {
+  const changes = new Map<number, ReturnType<typeof appChangesAt>>();
+  const payloads = new Map<number, Promise<Payload | null>>([[before.seq, Promise.resolve(before)]]);
+  const read = async (seq: number) => {
+    await passTurn();
+    const stored = store.payloadAt(seq);
+    return stored && payloadView(stored.signed.payload);
+  };
+  return {
+    effectOf: effectReader(store),
+    /** Null for a version that the history has lost. */
+    payloadAt: (seq: number) => payloads.getOrInsertComputed(seq, read),
+    /** Whether the next version is known to give the member the same releases of these apps. */
+    isLikeNext(seq: number, fp: string, apps: readonly string[]): boolean {
+      const next = seq < before.seq && changes.getOrInsertComputed(seq, () => appChangesAt(store, seq + 1));
+      return !!next && !next.moved.includes(fp) && !apps.some((app) => next.apps.includes(app));
+    },
+  };
 }
 
 /** Each app whose release changes, with the apps that come after it and keep their release. Members with the same levels share the answer. */
@@ -94,15 +102,20 @@ const stayingAfter = memoized((was: Assigned) =>
 );
 
 /** Whether the member has finished neither release, and the change takes that of `app` back. */
-function isFreed(
+async function isFreed(
   { way, before, next }: Review,
-  { effectOf, payloadAt }: Versions,
+  { effectOf, payloadAt, isLikeNext }: Versions,
   { fp, evidence: { heard } }: JudgedMember,
-  { app, waiting }: Readonly<Record<'app' | 'waiting', string>>,
-): boolean {
-  const reported = heard && payloadAt(heard.report.seq);
-  if (heard === null || reported === null) return false;
+  app: string,
+  waiting: string,
+): Promise<boolean> {
+  if (heard === null) return false;
   const { report } = heard;
+  const isPassedOver = (seq: number) => isLikeNext(seq, fp, [app, waiting]);
+  let lastAlike = report.seq;
+  while (isPassedOver(lastAlike)) lastAlike += 1;
+  const reported = await payloadAt(lastAlike);
+  if (reported === null) return false;
   const releaseIn = (payload: Payload | null, name: string) => {
     const value = payload && assignedApps(payload, fp).get(paramOfApp(name));
     return payload && value ? shortDigest(definitionIn(payload, value)?.digest ?? '') : undefined;
@@ -122,12 +135,12 @@ function isFreed(
     const isFirst = listedApp(report, waiting)?.seq === null;
     return !outcome.hasFailed && (isFirst || running(waiting) !== releaseIn(before, waiting));
   }
+  if (running(waiting) === releaseIn(before, waiting)) return false;
   // A site that was off for long lacks many releases. Do not object if an earlier version already paired the waiting release with the restored one.
-  const wasPair = (seq: number) =>
-    releaseIn(payloadAt(seq), waiting) === releaseIn(before, waiting) &&
-    releaseIn(payloadAt(seq), app) === releaseIn(next, app);
-  return (
-    running(waiting) !== releaseIn(before, waiting) &&
-    !downFrom(effectOf, before.seq, report.seq).some(wasPair)
-  );
+  for (const seq of downFrom(effectOf, before.seq, report.seq).filter((one) => !isPassedOver(one))) {
+    const earlier = await payloadAt(seq);
+    const hasWaiting = releaseIn(earlier, waiting) === releaseIn(before, waiting);
+    if (hasWaiting && releaseIn(earlier, app) === releaseIn(next, app)) return false;
+  }
+  return true;
 }
