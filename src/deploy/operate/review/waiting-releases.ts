@@ -33,8 +33,6 @@ import type { Review } from './review.ts';
 
 type Assigned = ReturnType<typeof assignedApps>;
 
-type Versions = ReturnType<typeof versionsUpTo>;
-
 // g[impl order.way-back]
 export async function waitingReleases(review: Review): Promise<Objections> {
   const { node, before, next } = review;
@@ -104,7 +102,7 @@ const stayingAfter = memoized((was: Assigned) =>
 /** Whether the member has finished neither release, and the change takes that of `app` back. */
 async function isFreed(
   { way, before, next }: Review,
-  { effectOf, payloadAt, isLikeNext }: Versions,
+  { effectOf, payloadAt, isLikeNext }: ReturnType<typeof versionsUpTo>,
   { fp, evidence: { heard } }: JudgedMember,
   app: string,
   waiting: string,
