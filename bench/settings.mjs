@@ -141,7 +141,6 @@ export const long = {
     repeats: 8,
     scrapes: 100,
     commands: 5,
-    versions: 60,
     publishes: 1_000,
     notifierSeconds: 125,
     groves: [
@@ -256,7 +255,6 @@ export const quick = {
     repeats: 2,
     scrapes: 10,
     commands: 1,
-    versions: 12,
     publishes: 50,
     notifierSeconds: 25,
     groves: [{ sites: 3, params: 10, secrets: 2, versions: 10 }],

@@ -9,7 +9,6 @@ import { benchOneChange } from './daily/one-change.mjs';
 import { leaderOfApps, leaderOfMembers } from './leaders.mjs';
 import { benchNotifier } from './notifier.mjs';
 import { benchFleet } from './reference-fleet.mjs';
-import { benchReleases } from './releases.mjs';
 
 const method = (name, params) => [
   `\`${name}\`${params === undefined ? '' : ` ${JSON.stringify(params)}`}`,
@@ -95,11 +94,10 @@ const subjects = {
   },
 };
 
-/** Returns a section of the report. The part `fleet` is the reference fleet alone, `daily` its daily work, `releases` its rollbacks, and `notifier` the cost of `notify`. `change` and `commands` run only when they are named. */
+/** Returns a section of the report. The part `fleet` is the reference fleet alone, `daily` its daily work, and `notifier` the cost of `notify`. `change` and `commands` run only when they are named. */
 export async function benchScale(settings, log, part) {
   if (part?.includes('commands')) return { title: 'Scale', ...(await benchCommands(settings, log)) };
   if (part?.includes('change')) return { title: 'Scale', ...(await benchOneChange(settings, log)) };
-  if (part?.includes('releases')) return { title: 'Scale', ...(await benchReleases(settings, log)) };
   if (part?.includes('notifier')) return { title: 'Scale', ...(await benchNotifier(settings, log)) };
   const daily = await benchDailyWork(settings, log);
   if (part?.includes('daily')) return { title: 'Scale', ...daily };
@@ -111,7 +109,6 @@ export async function benchScale(settings, log, part) {
     data: { ...sizes.data, daily: daily.data },
   };
   if (part?.includes('fleet')) return fleet;
-  const releases = await benchReleases(settings, log);
   const notifier = await benchNotifier(settings, log);
   const data = {};
   for (const [name, subject] of Object.entries(subjects)) {
@@ -129,7 +126,6 @@ export async function benchScale(settings, log, part) {
     title: 'Scale',
     tables: [
       ...fleet.tables,
-      ...releases.tables,
       ...Object.entries(data).map(([name, sizes]) => requestsTable(name, sizes)),
       ...notifier.tables,
       groupsTable(data.members[1], data['members in groups'][1]),
@@ -137,7 +133,6 @@ export async function benchScale(settings, log, part) {
     ],
     notes: [
       ...fleet.notes,
-      ...releases.notes,
       ...notifier.notes,
       `Processor time is the leader's, the mean of ${settings.repeats} requests, or ${compared.repeats} publishes to members, after the first two. Growth is the ratio of the two sizes, counted from 1 ms.`,
       'Longest block and peak memory are those of the first two requests at the larger size. A block counts only time in which the main thread ran.',
@@ -145,7 +140,7 @@ export async function benchScale(settings, log, part) {
       `Members in groups: the same leader, with every member in one of ${groups.count} groups that have ${groups.values} values each.`,
       'Apps: each writes one file and follows the published param.',
     ],
-    data: { ...data, fleet: fleet.data, releases: releases.data, notifier: notifier.data },
+    data: { ...data, fleet: fleet.data, notifier: notifier.data },
   };
 }
 

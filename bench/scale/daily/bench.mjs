@@ -58,7 +58,7 @@ function tablesOf(
         changeRow('`apply` of one changed value, command and leader', 'applyMs'),
         changeRow("the same, first after the leader's start", 'firstApplyMs'),
         ...['leader', 'member'].map((node, index) =>
-          ratioRow(`a publish in a grove of two, ${node}`, small[0][index], small[1][index], 1.03),
+          ratioRow(`a publish in a grove of two, ${node}`, small[0][index], small[1][index], noWorse),
         ),
       ],
     ),

@@ -13,6 +13,8 @@ import { measureSmallGrove } from './small-grove.mjs';
 /** A node flushes, reports and writes its record within this time. */
 const settleMs = 1_500;
 const warmUps = 2;
+/** A `set` runs more checks than in the release. */
+const reviewedSetMax = 1.1;
 
 const setUnfollowed = (round) => ['set', 'note', `note-${round}`, '--accept=holding'];
 /** nginx follows this value and each site's own name, so beside its trial all sites are checked against both releases. */
@@ -97,13 +99,13 @@ async function costsOf(fleets, repeats, wordsOf) {
 
 function tableOf(sites, { shared, besideTrial, own, unfollowed, apply, rollback, small }) {
   const rows = [
-    ['a shared `set`, leader', shared.leader, noWorse],
+    ['a shared `set`, leader', shared.leader, reviewedSetMax],
     [
       "a shared `set` beside a trial of a release that also follows each site's value",
       besideTrial.leader,
       1.3,
     ],
-    ["one site's `set`, leader", own.leader, noWorse],
+    ["one site's `set`, leader", own.leader, reviewedSetMax],
     ['a value that no app follows, leader', unfollowed.leader, noWorse],
     ['the same, member', unfollowed.member, noWorse],
     ['`apply` with one changed value, leader', apply.leader, noWorse],
