@@ -23,7 +23,7 @@ export interface HookRunnerOptions {
   readonly added?: { readonly [name: string]: string };
 }
 
-interface ProcessRunner extends HookRunner {
+export interface ProcessRunner extends HookRunner {
   /** Whether a current run started this process. */
   owns(pid: number): boolean;
 }
