@@ -53,8 +53,6 @@ export function wasHeard(parts: NodeView, fingerprint: string): boolean {
 const firstLinkWithinMs = 3_000;
 const lookEveryMs = 50;
 
-// g[impl terms.heard]
-/** `grove join` can answer on the member before its first link is made. */
 export async function isTrueSoon(
   { clock }: NodeView,
   isTrue: (waitedMs: number) => boolean,

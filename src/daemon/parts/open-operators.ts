@@ -80,6 +80,7 @@ export function openOperators(options: NodeOptions, parts: OperatorParts, opened
     passing: { lines: system.enrolments, signer, elapsedMs: uptimeMs },
     now: () => systemClock.now(),
     elapsedMs: uptimeMs,
+    // A bug report describes all options, also those that this part does not read.
     debug: (seconds) =>
       debugState({ system, endpoint, configuration: describeSettings(options), broadcaster }, seconds),
     reload: () =>

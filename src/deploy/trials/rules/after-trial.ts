@@ -45,7 +45,10 @@ export function endedApps({ fp }: JudgedMember, tried: Payload, current: Payload
 }
 
 // g[impl trial.other-failures]
-/** The member has taken the promoted change, and fails only in apps whose values the change left as they were. */
+/**
+ * The field `failing_otherwise` of an ended trial: the member has taken the promoted change, and fails only in apps whose
+ * values the change left as they were.
+ */
 export function failsOtherwise({ fp, evidence, verdict }: JudgedMember, tried: Payload): boolean {
   const { trial, ...before } = tried;
   const report = evidence.heard?.report;

@@ -1,3 +1,4 @@
+/** The controls of the sequence: pause, scrub, filter, export, and the legend that folds subjects away. */
 import { nameOf } from '../data/node.ts';
 import { download } from '../parts/download.ts';
 import { Icon } from '../parts/icon.tsx';
