@@ -1,4 +1,7 @@
-/** What `seedling-ctl` does as root: puts a system app into the directory that the helper reads, takes it out, and writes the keys of `apps trust` into root's list of signers. */
+/**
+ * What `seedling-ctl` does as root: puts a system app into the directory that the helper reads, takes it out, and writes
+ * the keys of `apps trust` into root's list of signers.
+ */
 import {
   chmodSync,
   chownSync,

@@ -50,7 +50,10 @@ export interface SecretSealer {
   /** 64 hex digits; null for a member that has not been heard yet. */
   keyOf(fingerprint: string): string | null;
   randomBytes(length: number): Uint8Array;
-  /** Fingerprints of readers that get no key to this value, because they are readers only by an undone change. The sealer of a new grove knows of none. */
+  /**
+   * Fingerprints of readers that get no key to this value, because they are readers only by an undone change. The sealer
+   * of a new grove knows of no undone change.
+   */
   withheldFrom?(secret: SealedValue): readonly string[];
   /** New keys that were wrapped before the change, by the name of a secret with named readers, of the grove key, or `triedKeyName`. */
   readonly reserved?: Map<string, Uint8Array> | undefined;

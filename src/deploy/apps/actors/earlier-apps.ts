@@ -1,8 +1,17 @@
-/** Which apps come before an app, how far they are with their own changes, and which secrets they share, as a database and its client do. It only reads the store. */
+/**
+ * Which apps come before an app, and how far they are with their own changes. Also the secrets that several apps of a
+ * node follow, as a database and its client do. It only reads the store.
+ */
 import { paramOfApp } from '../../../protocol/index.ts';
 import type { AppRow, AppStore } from '../../ports.ts';
-import type { HeldApp } from '../rules/index.ts';
-import { type AppDefinition, isAtRest, isUnderWay, leadsBack, putBackIn } from '../rules/index.ts';
+import {
+  type AppDefinition,
+  type HeldApp,
+  isAtRest,
+  isUnderWay,
+  leadsBack,
+  putBackIn,
+} from '../rules/index.ts';
 import { isSecret } from './app-values.ts';
 
 export interface EarlierApps {

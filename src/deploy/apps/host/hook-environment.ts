@@ -5,6 +5,7 @@
 
 import { unescape as percentDecoded } from 'node:querystring';
 import { searchPathDefault } from '../rules/index.ts';
+
 export type Environment = { readonly [name: string]: string | undefined };
 type Variables = { readonly [name: string]: string };
 
