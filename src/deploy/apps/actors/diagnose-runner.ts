@@ -21,8 +21,7 @@ import {
 } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../ports.ts';
-import type { AppDefinition } from '../rules/index.ts';
-import { type AppValues, appValueProblem, hiddenTail } from '../rules/index.ts';
+import { type AppDefinition, type AppValues, appValueProblem, hiddenTail } from '../rules/index.ts';
 import { failedOutputs } from './app-list.ts';
 import { isSecret, knownSecrets, lostSecret, openSecrets, readApp } from './app-values.ts';
 import { groveValueOf } from './grove-value.ts';

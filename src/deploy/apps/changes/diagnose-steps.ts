@@ -5,8 +5,7 @@ import type { DiagnoseRequest } from '../../ports.ts';
 import { isCarriedPackage, readPackage } from '../rules/index.ts';
 import { queryCommand } from './apt-programs.ts';
 import { recordOf } from './source-store.ts';
-import type { Steps, TaskRun } from './task-run.ts';
-import { type Ending, plainNews } from './task-run.ts';
+import { type Ending, plainNews, type Steps, type TaskRun } from './task-run.ts';
 
 const journalLines = 200;
 
