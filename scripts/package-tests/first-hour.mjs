@@ -28,7 +28,7 @@ const announced = [
   },
   {
     page: 'web-apps.md',
-    words: 'warn that no app follows the `https-` params',
+    words: 'warns that no app follows the `https-` params',
     warning: /https-\w+ is a new param, and no app is known to follow it$/,
   },
 ];
