@@ -38,13 +38,10 @@ export function forkEvidenceTable(connection: SqlConnection, damage: DamageRepor
         'grove_fork_evidence',
         select.all(),
         ({ seq, hash }) => `${seq} ${hash}`,
-        (row) => ({
-          seq: row.seq,
-          hash: row.hash,
-          signed: parsed.getOrInsertComputed(row.hash, () => columnsToSigned(row, connection.path)),
-          peerFingerprint: row.peerFingerprint,
-          seenAt: row.seenAt,
-        }),
+        ({ payload, signature, leader_key, ...row }) => {
+          const read = () => columnsToSigned({ payload, signature, leader_key }, connection.path);
+          return { ...row, signed: parsed.getOrInsertComputed(row.hash, read) };
+        },
       ),
     keepForkEvidence: write('plain', (evidence) => {
       connection.write(() => {

@@ -24,14 +24,11 @@ export function utf8Bytes(text: string): Uint8Array {
 }
 
 export function utf8Length(text: string): number {
-  return isAscii(text) ? text.length : encoder.encode(text).length;
+  const isAscii = !/[\u0080-\uffff]/.test(text);
+  return isAscii ? text.length : encoder.encode(text).length;
 }
 
 /** Whether the text has more bytes of UTF-8. Short text is not read: a UTF-16 unit takes at most three bytes. */
 export function exceedsBytes(text: string, bytesMax: number): boolean {
   return text.length > bytesMax || (text.length * 3 > bytesMax && utf8Length(text) > bytesMax);
-}
-
-function isAscii(text: string): boolean {
-  return !/[\u0080-\uffff]/.test(text);
 }

@@ -25,20 +25,17 @@ import type {
   VersionMessage,
 } from '../types.ts';
 import { otherReason } from '../wire/abort-reasons.ts';
+import type { OurMembership } from '../wire/judge-hello.ts';
 import { isListed, memberFingerprints } from './member-list.ts';
 import { abortReasonOf, describePayloadRefusal, validatePayload } from './payload.ts';
 import { isLater, isSameTermChain, versionFrom } from './payload-order.ts';
 
 /** The payload this node holds and the leader it follows. While joining, seq is 0 and the hash is empty. */
-export interface Holding {
-  readonly fingerprint: string;
-  readonly leaderFingerprint: string;
+export interface Holding extends OurMembership {
   /** The leader's public key, 64 hex digits; null until it was received. */
   readonly leaderKey: string | null;
   /** The keys from which a valid chain of terms may start. Absent: only the founder's. */
   readonly pins?: TermsPins;
-  /** Null while joining a grove whose id is not known yet. */
-  readonly groveId: string | null;
   readonly version: VersionId;
   /** Of the payload we hold; null while joining. */
   readonly signature: string | null;

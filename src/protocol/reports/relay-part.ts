@@ -1,7 +1,8 @@
 /** What the three parts of the relay of reports have in common. `report-relay.ts` puts them together. */
+
 import type { Report, ReportsMessage, VersionId, Writable } from '../types.ts';
 import type { ByFingerprint } from './by-fingerprint.ts';
-import type { LostLink } from './member-losses.ts';
+import type { HeardReport, LostLink } from './member-losses.ts';
 import type { Upstream } from './report-details.ts';
 import type { ReportHistory } from './report-history.ts';
 
@@ -48,12 +49,8 @@ export interface RelayLink {
 }
 
 /** The newest report of a member. All times of the relay are by the monotonic clock, which no operator sets. */
-export interface KnownReport extends ReportHistory {
+export interface KnownReport extends ReportHistory, Pick<HeardReport, 'heardMs' | 'isRelayed'> {
   readonly report: Report;
-  /** When the report arrived. */
-  readonly heardMs: number;
-  /** Another member brought the report, not the author's own link. */
-  readonly isRelayed?: boolean;
   /** On the leader: the neighbour that brought a relayed report. It stands in for the upstream in a report that was made without a link. */
   readonly deliveredBy?: Upstream;
   /** On the leader: the author's last processes before the present one, the latest last. */
