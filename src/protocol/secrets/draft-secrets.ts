@@ -10,6 +10,7 @@ import { utf8Length } from '../encoding/bytes.ts';
 import { printable } from '../encoding/printable.ts';
 import { isSealed } from '../levels/places.ts';
 import { paramValueBytesMax } from '../limits.ts';
+import { getOrInsert } from '../memoized.ts';
 import { leaderAndStandbys, shownMember } from '../payload/member-list.ts';
 import { isName, nameRule } from '../payload/names.ts';
 import { paramValueProblem, plainValue } from '../payload/param-values.ts';
@@ -282,8 +283,7 @@ export function reserveKey(name: string, sealer: SecretSealer): Uint8Array {
 }
 
 function wrapAndCache(members: readonly string[], key: Uint8Array, place: KeyPlace, sealer: SecretSealer) {
-  const cached = keyCache.wrapped.get(key) ?? new Map();
-  keyCache.wrapped.set(key, cached);
+  const cached = getOrInsert(keyCache.wrapped, key, () => new Map());
   const entries = wrapFor(members, key, place, sealer);
   for (const entry of entries) cached.set(entry.fp, entry);
   return entries;
