@@ -2,18 +2,19 @@
  * The room that a payload takes. Members, their wrapped keys and params share it. A member whose public key is not known yet
  * counts with its wrapped key, so that the key fits when the member is heard.
  */
-
 import { type JsonSize, sizeOf, sizeOfPayload } from '../encoding/json-size.ts';
 import { isObject } from '../encoding/strict-json.ts';
 import { appValues } from '../levels/assigned-apps.ts';
+import { withAllTried } from '../levels/displaced-trial.ts';
 import { allSecrets, awaitedKeys } from '../levels/level-secrets.ts';
-import { isSealed } from '../levels/places.ts';
+import { allValues, isSealed } from '../levels/places.ts';
 import { jsonValuesSpare, limitsOf, membersMax, paramsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';
 import { wrappedKeyCharacters } from '../secrets/secret-values.ts';
 import { groveKeyOf, pendingKey, secretsOf } from '../secrets/secrets.ts';
 import type { Json, Payload, Value } from '../types.ts';
 import { leaderAndStandbys } from './member-list.ts';
+import { isFingerprint } from './names.ts';
 import { toJson } from './payload.ts';
 
 /** By how much a wrapped key in quotes is longer than the `null` that stands in its place. */
@@ -43,6 +44,24 @@ export interface Room {
   /** Four fifths of the bytes, of the members or of the params are used, or little more than `reserveBytes` is left. */
   readonly is_low: boolean;
 }
+
+export interface RoomUse extends Room {
+  /** What one more member takes, by the mean of the present ones. */
+  readonly bytes_per_member: number;
+  /** The room needed for a new standby, a hand-over and a trial of an app together. */
+  readonly bytes_to_keep_free: number;
+  /** The largest first. They add up to `bytes_used`. */
+  readonly parts: readonly RoomPart[];
+  /** The ten params that take most, each with its values on all levels. */
+  readonly largest_params: readonly RoomPart[];
+}
+
+export interface RoomPart {
+  readonly name: string;
+  readonly bytes: number;
+}
+
+const largestMax = 10;
 
 // g[impl payload.room]
 export function roomOf(payload: Payload): Room {
@@ -160,4 +179,42 @@ export function withoutExcessKeys(current: Payload, next: Payload, excessBytes: 
   if (leftOut.size === 0) return next;
   const keys = after.keys.map((key, index) => (leftOut.has(index) ? null : key));
   return { ...next, secrets: [{ ...after, keys }, ...secretsOf(next)] };
+}
+
+// g[impl capacity.shown]
+/** What takes the room in a payload, for `capacity`. */
+export function roomUseOf(payload: Payload): RoomUse {
+  const room = roomOf(payload);
+  const { members, groups, trial } = toJson(withAllTried(payload));
+  const fields = { members, groups, trial, 'member-keys': groveKeyOf(payload) };
+  const valuesBy = (nameOf: (value: Value) => string) =>
+    allValues(payload).map((value) => ({ name: nameOf(value), bytes: sizeOf(value).bytes + ','.length }));
+  const named = [
+    ...Object.entries(fields).map(([name, field]) => ({
+      name,
+      bytes: field == null ? 0 : sizeOf(field).bytes,
+    })),
+    { name: 'member-keys', bytes: reservedBytes(payload) },
+    ...valuesBy(partOf),
+  ];
+  const other = { name: 'other', bytes: named.reduce((left, { bytes }) => left - bytes, room.bytes_used) };
+  return {
+    ...room,
+    bytes_per_member: Math.round(sizeOfMember(payload).bytes),
+    bytes_to_keep_free: reserveBytes(payload),
+    parts: summed([...named, other]),
+    largest_params: summed(valuesBy(({ name }) => name)).slice(0, largestMax),
+  };
+}
+
+function partOf(value: Value): string {
+  if (value.kind === 'app') return 'apps';
+  const level = value.on === undefined ? 'grove' : isFingerprint(value.on) ? 'member' : 'group';
+  return `${level}-${isSealed(value) ? 'secrets' : 'values'}`;
+}
+
+function summed(parts: readonly RoomPart[]): readonly RoomPart[] {
+  const sums = new Map<string, number>();
+  for (const { name, bytes } of parts) if (bytes > 0) sums.set(name, (sums.get(name) ?? 0) + bytes);
+  return [...sums].map(([name, bytes]) => ({ name, bytes })).sort((left, right) => right.bytes - left.bytes);
 }

@@ -1,7 +1,6 @@
 /** Decrypts secret grove params for the apps that follow them. An app's secret is encrypted again before it is stored. */
 
-import { secretText } from '../../../../actors/payloads/open-secrets.ts';
-import { ownKeyOf } from '../../../../actors/payloads/secret-sealer.ts';
+import { ownKeyOf, secretText } from '../../../../actors/payloads/secret-sealer.ts';
 import {
   awaitsKey,
   isParamKind,

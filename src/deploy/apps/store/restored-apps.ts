@@ -8,7 +8,7 @@
 
 import type { RejoinRoute } from '../../../ports/store-care.ts';
 import { confirmedVersion, isLater } from '../../../protocol/index.ts';
-import { holdApps } from '../../../store/healing/restore-state.ts';
+import { holdApps } from '../../../store/healing/heal.ts';
 import type { NodeStore, RecoveryState } from '../../../store/index.ts';
 import type { DeployTables } from '../../ports.ts';
 import { restoredAtNote, restoredMark, restoreNote } from '../ports/app-notes.ts';

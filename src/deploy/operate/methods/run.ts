@@ -20,8 +20,7 @@ import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import type { JudgedMember } from '../../rules.ts';
 import { orderCharactersMax, readRunOrder } from '../../run/rules/order.ts';
 import { detoursTo } from '../fleet/detours.ts';
-import { routeTo } from '../fleet/diagnose.ts';
-import { awaitFirstReports } from '../fleet/first-reports.ts';
+import { awaitFirstReports, routeTo } from '../fleet/diagnose.ts';
 
 export type RunRoute = {
   readonly grove: string;

@@ -1,19 +1,21 @@
 /** One member in the list: how it stands, and, unfolded, why, its apps, its addresses and its actions. */
-
 import { useState } from 'preact/hooks';
-import type { MemberRow } from '../../contract.ts';
+import { roomText } from '../../../text/index.ts';
+import type { MemberName, MemberRow, ResultOf } from '../../contract.ts';
 import { addressOf, route } from '../app/route.ts';
 import { isStandby } from '../data/node.ts';
+import { query } from '../data/query.ts';
 import { categoryTones } from '../data/verdict.ts';
-import { MemberApps } from '../fleet/member-apps.tsx';
+import { AppLine, AppsTable } from '../fleet/app-line.tsx';
 import { Advice } from '../grove/advice.tsx';
 import { leads, type StatusInGrove } from '../grove/leader-only.tsx';
 import { ShortHex } from '../parts/copy.tsx';
 import { Fact } from '../parts/fact.tsx';
 import { Icon } from '../parts/icon.tsx';
+import { Loaded } from '../parts/loaded.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { capitalised, opened, WithCommands } from '../parts/sentence.tsx';
-import { Ago } from '../parts/time.tsx';
+import { Ago, momentText } from '../parts/time.tsx';
 import { type Chosen, withChoice } from './selection.tsx';
 
 interface MemberProps {
@@ -193,6 +195,66 @@ function Actions({ member, status }: MemberProps) {
           </Opens>
         </>
       )}
+    </>
+  );
+}
+
+/** The entries of an unfolded member for its apps, machine, host name and addresses. */
+export function MemberApps({ member }: { readonly member: MemberName }) {
+  const reading = query('/grove/members/show', { member: member.fingerprint }).value;
+  const shown = reading.value;
+  return (
+    <>
+      <Fact name="Apps" class="member-apps">
+        <Loaded of={reading} what="the apps">
+          {({ apps, apps_gap }) => (
+            <>
+              {apps.length > 0 && (
+                <AppsTable label={`Apps of ${member.label}`} names="App">
+                  {apps.map((app) => (
+                    <AppLine key={app.app} app={app} member={member}>
+                      <a href={addressOf('apps', { options: { open: app.app } })}>{app.app}</a>
+                    </AppLine>
+                  ))}
+                </AppsTable>
+              )}
+              {apps_gap !== null && (
+                <p class="faint">
+                  <WithCommands text={opened(apps_gap.text)} />
+                </p>
+              )}
+            </>
+          )}
+        </Loaded>
+      </Fact>
+      <Fact name="Machine" class="wrap">
+        {shown &&
+          (shown.machine ? <Machine machine={shown.machine} /> : <span class="faint">not reported</span>)}
+      </Fact>
+      <Fact name="Host name" class="wrap">
+        {shown && (shown.hostname ?? <span class="faint">not reported</span>)}
+      </Fact>
+      <Fact name="Addresses">
+        <code class="wrap">{shown && (shown.addresses.join(', ') || 'none known')}</code>
+        {shown?.heard_through != null && (
+          <span class="faint">
+            ; heard through <bdi>{shown.heard_through}</bdi>
+          </span>
+        )}
+      </Fact>
+    </>
+  );
+}
+
+function Machine({ machine }: { readonly machine: NonNullable<ResultOf<'/grove/members/show'>['machine']> }) {
+  const { os, kernel, arch, memory_bytes, disk_bytes, disk_free_bytes, booted_at, as_of } = machine;
+  return (
+    <>
+      <bdi>{os}</bdi>, kernel <bdi>{kernel}</bdi>, <bdi>{arch}</bdi>
+      <br />
+      {`${roomText(memory_bytes)} memory, ${roomText(disk_free_bytes)} of ${roomText(disk_bytes)} disk free`}
+      <br />
+      booted {momentText(booted_at)} <span class="faint">(as of {momentText(as_of)})</span>
     </>
   );
 }
