@@ -1,6 +1,7 @@
 /** A member of the rollout as the page shows and counts it. */
 
 import type { MemberStatus } from '../../deploy/operate/contract/rollout-results.ts';
+import { countEach } from '../../protocol/index.ts';
 import type { CategoryCounts, MemberRow, StatusCategory } from '../contract.ts';
 
 export function categoryOf(member: MemberStatus): StatusCategory {
@@ -39,10 +40,4 @@ export function rowOf(member: MemberStatus): MemberRow {
 
 export function countCategories(members: readonly MemberStatus[]): CategoryCounts {
   return Object.fromEntries(countEach(members.map(categoryOf)));
-}
-
-export function countEach(names: readonly string[]): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
-  return counts;
 }

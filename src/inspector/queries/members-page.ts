@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { MemberStatus, Rollout } from '../../deploy/operate/contract/rollout-results.ts';
+import { countEach } from '../../protocol/index.ts';
 import { foldForSearch, naturalOrder } from '../../text/index.ts';
 import {
   categoryWords,
@@ -11,7 +12,7 @@ import {
   type MembersPage,
   statusCategories,
 } from '../contract.ts';
-import { categoryOf, countCategories, countEach, rowOf } from './member-rows.ts';
+import { categoryOf, countCategories, rowOf } from './member-rows.ts';
 
 /** More than a grove has members. */
 const rowsMax = 10_000;

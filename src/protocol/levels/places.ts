@@ -179,6 +179,13 @@ export function groupedBy<Entry, Key>(
   return Map.groupBy(list, keyOf) as Map<Key, [Entry, ...Entry[]]>;
 }
 
+/** How often each item occurs, in the order of first occurrence. */
+export function countEach<Item>(items: Iterable<Item>): ReadonlyMap<Item, number> {
+  const counts = new Map<Item, number>();
+  for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
+  return counts;
+}
+
 /** The edit that turns one list of values into another. */
 export function differenceOf(from: readonly Value[], to: readonly Value[]): Pick<Trial, 'set' | 'unset'> {
   const [before, after] = withoutSameEnds(from, to);

@@ -3,6 +3,7 @@
 import { currentPayload, ledVersion } from '../../../operator/grove-view.ts';
 import { type Turns, turnsOn } from '../../../operator/turns.ts';
 import {
+  countEach,
   detailsOf,
   formatTimestamp,
   isInTrouble,
@@ -267,7 +268,7 @@ function countsOf(
   definitions: readonly AppDefinitions[],
 ): Omit<FleetApp, 'app' | 'members'> {
   const counted = (pick: (one: AppDefinitions) => SignedDefinition | undefined | false) =>
-    countEach(definitions.flatMap((one) => pick(one) || [])).map(([definition, members_count]) => ({
+    [...countEach(definitions.flatMap((one) => pick(one) || []))].map(([definition, members_count]) => ({
       ...definition,
       members_count,
     }));
@@ -278,7 +279,7 @@ function countsOf(
   return {
     members_count: all.length,
     states: Object.fromEntries(countEach(all.map(({ state }) => state))),
-    running: countEach(texts)
+    running: [...countEach(texts)]
       .sort(([, left], [, right]) => right - left)
       .slice(0, runningMax)
       .map(([runs, members_count]) => ({ runs, members_count })),
@@ -296,10 +297,4 @@ function worstFirst(apps: readonly CountedApp[]): readonly CountedApp[] {
 function worseApp(left: FleetApp, right: FleetApp): number {
   const rank = ({ states }: FleetApp) => fleetStates.findIndex((state) => state in states);
   return rank(left) - rank(right) || naturalOrder(left.app, right.app);
-}
-
-function countEach<Item>(items: readonly Item[]): [Item, number][] {
-  const counts = new Map<Item, number>();
-  for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
-  return [...counts];
 }
