@@ -180,7 +180,7 @@ export function groupedBy<Entry, Key>(
 }
 
 /** How often each item occurs, in the order of first occurrence. */
-export function countEach<Item>(items: Iterable<Item>): ReadonlyMap<Item, number> {
+export function countEach<Item>(items: Iterable<Item>): Map<Item, number> {
   const counts = new Map<Item, number>();
   for (const item of items) counts.set(item, (counts.get(item) ?? 0) + 1);
   return counts;
