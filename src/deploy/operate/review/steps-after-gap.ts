@@ -2,7 +2,7 @@
  * The last release of a member that gets an app again. An app that ends leaves its data, which the next release may delete, and
  * the version in force no longer says what that data is. So the history is searched, for only those versions that can have ended the app.
  */
-import { allHeads } from '../../../../actors/payloads/stored-history.ts';
+import { allHeads, storedPayload } from '../../../../actors/payloads/stored-history.ts';
 import { turnsOn } from '../../../operator/turns.ts';
 import {
   appOfParam,
@@ -10,7 +10,6 @@ import {
   assignedApps,
   groupedBy,
   mayGetOtherApps,
-  payloadView,
 } from '../../../protocol/index.ts';
 import type { Payload } from '../../../protocol/types.ts';
 import type { DeployNode } from '../../method.ts';
@@ -51,9 +50,8 @@ export async function stepsAfterGap({ store, clock }: DeployNode, before: Payloa
     const isConcerned = open.some(
       ({ fp, app }) => !changes || changes.apps.includes(app) || changes.moved.includes(fp),
     );
-    const stored = isConcerned ? store.payloadAt(seq) : null;
-    if (stored === null) continue;
-    const earlier = payloadView(stored.signed.payload);
+    const earlier = isConcerned ? storedPayload(store, seq) : null;
+    if (earlier === null) continue;
     const listed = new Set(earlier.members.map(({ fp }) => fp));
     open = open.filter((one) => {
       const left = listed.has(one.fp) ? assignedApps(earlier, one.fp).get(one.name) : null;

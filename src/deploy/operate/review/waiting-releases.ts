@@ -4,6 +4,7 @@
  *
  * The order comes from the definitions, and not from the waits that members report: a member that is off reports no wait, but will get both releases.
  */
+import { storedPayload } from '../../../../actors/payloads/stored-history.ts';
 import { passTurn } from '../../../operator/turns.ts';
 import {
   appOfParam,
@@ -17,7 +18,6 @@ import {
   memoized,
   type Objections,
   paramOfApp,
-  payloadView,
   shortDigest,
   someOf,
 } from '../../../protocol/index.ts';
@@ -65,19 +65,17 @@ export async function waitingReleases(review: Review): Promise<Objections> {
 function versionsUpTo({ node: { store }, before }: Review) {
   const changes = new Map<number, ReturnType<typeof appChangesAt>>();
   const payloads = new Map<number, Promise<Payload | null>>([[before.seq, Promise.resolve(before)]]);
-  const read = async (seq: number) => {
-    await passTurn();
-    const stored = store.payloadAt(seq);
-    return stored && payloadView(stored.signed.payload);
-  };
+  const read = (seq: number) => passTurn().then(() => storedPayload(store, seq));
   return {
     effectOf: effectReader(store),
     /** Null for a version that the history has lost. */
     payloadAt: (seq: number) => payloads.getOrInsertComputed(seq, read),
     /** Whether the next version is known to give the member the same releases of these apps. */
     isLikeNext(seq: number, fp: string, apps: readonly string[]): boolean {
-      const next = seq < before.seq && changes.getOrInsertComputed(seq, () => appChangesAt(store, seq + 1));
-      return !!next && !next.moved.includes(fp) && !apps.some((app) => next.apps.includes(app));
+      // In an outlook, `before` may have the values of a displaced trial, which its stored scope lacks.
+      if (seq + 1 >= before.seq) return false;
+      const next = changes.getOrInsertComputed(seq, () => appChangesAt(store, seq + 1));
+      return next !== null && !next.moved.includes(fp) && !apps.some((app) => next.apps.includes(app));
     },
   };
 }
