@@ -1,6 +1,5 @@
 /** Ed25519 of OpenSSL, which is part of Node on every system. */
 import { createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
-import { orElse } from '../files/index.ts';
 import { spkiOfKey } from '../protocol/index.ts';
 import type { Ed25519Library } from './ed25519-library.ts';
 
@@ -14,8 +13,9 @@ export const openssl: Ed25519Library = {
 
 /** Null when OpenSSL finds no point on the curve. */
 function parseKey(publicKey: string): KeyObject | null {
-  return orElse(
-    () => createPublicKey({ key: Buffer.from(spkiOfKey(publicKey)), format: 'der', type: 'spki' }),
-    null,
-  );
+  try {
+    return createPublicKey({ key: Buffer.from(spkiOfKey(publicKey)), format: 'der', type: 'spki' });
+  } catch {
+    return null;
+  }
 }

@@ -1,9 +1,9 @@
 /** The state of apps and mappings in the answers. */
 
 import type { ValueSource } from '../../../operator/settings/types.ts';
-import type { AppHealth, FetchProgress, RequestActor } from '../../../protocol/index.ts';
+import type { AppHealth, FetchProgress, ParamKind, RequestActor } from '../../../protocol/index.ts';
 import type { AppPreviewView } from '../../apps/rules/app-difference.ts';
-import type { AppDefinition, AppParam } from '../../apps/rules/app-types.ts';
+import type { AppDefinition } from '../../apps/rules/app-types.ts';
 
 /**
  * `retrying`: the last operation failed and will be retried. `held`: nothing is tried until an operator asks. `probation`:
@@ -33,7 +33,13 @@ export interface AppSummary {
 }
 
 /** An app param that follows a param also has the source of its value. */
-export interface AppParamView extends Omit<AppParam, 'pattern'>, Partial<ValueSource> {
+export interface AppParamView extends Partial<ValueSource> {
+  readonly name: string;
+  readonly kind: ParamKind;
+  readonly required: boolean;
+  readonly default_value: string | null;
+  readonly description: string;
+  readonly secret: boolean;
   /** Only while the app runs with another value than `value`, as after an undo. Null if it runs without a value, and for a secret. */
   readonly runs_with?: string | null;
   /** The value that the app should have, or the default when none is set. Null without either, and always null for a secret. */

@@ -18,7 +18,7 @@ import {
   vanishedWhileTaking,
 } from '../../rules.ts';
 import type { RestartedMembers, ResumedMembers, RetriedMembers } from '../contract/change-results.ts';
-import { awaitFirstReports } from './diagnose.ts';
+import { awaitFirstReports } from './first-reports.ts';
 
 type Sources = Pick<DeployView, 'system' | 'clock'>;
 

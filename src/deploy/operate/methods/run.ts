@@ -20,7 +20,8 @@ import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import type { JudgedMember } from '../../rules.ts';
 import { orderCharactersMax, readRunOrder } from '../../run/rules/order.ts';
 import { detoursTo } from '../fleet/detours.ts';
-import { awaitFirstReports, routeTo } from '../fleet/diagnose.ts';
+import { routeTo } from '../fleet/diagnose.ts';
+import { awaitFirstReports } from '../fleet/first-reports.ts';
 
 export type RunRoute = {
   readonly grove: string;
