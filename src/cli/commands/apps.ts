@@ -24,7 +24,7 @@ import { type CtlCommand, collect, type Run } from '../help.ts';
 import { safe, showFields, shownAsJson, showTable, showWarnings, withWarnings } from '../output.ts';
 import { inputName, readInput, readValue } from '../read-input.ts';
 import { commandWords } from '../words.ts';
-import { addDeclaredAppCommands, showOperation } from './declared-apps.ts';
+import { addDeclaredAppCommands, commandsOfApp, showOperation } from './declared-apps.ts';
 import { addDeployCommand } from './deploy-app.ts';
 import { addFleetCommand } from './fleet.ts';
 import { addNewCommand } from './new-app.ts';
@@ -92,29 +92,16 @@ function addMachineCommands(apps: CtlCommand, run: Run): void {
     .action(run(createApp));
   addDeclaredAppCommands(apps, run);
   apps.command('list').description('the apps of this node').examples('').action(run(listApps));
-  apps
-    .command('show')
-    .description('one app: its app params, their values, and its last operations')
-    .argument('<app>')
+  const ofApp = commandsOfApp(apps);
+  ofApp('show', 'one app: its app params, their values, and its last operations')
     .examples('web', 'seedling-ctl --json apps show web > web.json')
     .action(run(showApp));
-  apps
-    .command('install')
-    .description('run the install command of an app')
-    .argument('<app>')
-    .examples('web')
-    .action(run(installApp));
-  apps
-    .command('remove')
-    .description('remove an app, with its values and mappings; nothing is run')
-    .argument('<app>')
+  ofApp('install', 'run the install command of an app').examples('web').action(run(installApp));
+  ofApp('remove', 'remove an app, with its values and mappings; nothing is run')
     .examples('web')
     .action(run(removeApp));
-  const param = apps.command('param').description('set or unset one app param');
-  const set = param
-    .command('set')
-    .description('set an app param on this node')
-    .argument('<app>')
+  const ofParam = commandsOfApp(apps.command('param').description('set or unset one app param'));
+  const set = ofParam('set', 'set an app param on this node')
     .argument('<app_param>')
     .argument('[value]', 'the value; - reads it from standard input')
     .option('--file <file>', 'read the value from a file')
@@ -122,10 +109,7 @@ function addMachineCommands(apps: CtlCommand, run: Run): void {
     .examples('web greeting "kia ora"')
     .addHelpText('after', `\n${valueHelp}`);
   takesValueAfter(set, 2).action(run(setParam));
-  param
-    .command('unset')
-    .description('unset an app param: it falls back to its default')
-    .argument('<app>')
+  ofParam('unset', 'unset an app param: it falls back to its default')
     .argument('<app_param>')
     .examples('web greeting')
     .action(run(unsetParam));
@@ -163,11 +147,7 @@ async function fromFile(
   path: string,
   name: string | undefined,
   options: CreateOptions,
-): Promise<{
-  readonly wanted: Wanted;
-  readonly doubts: readonly string[];
-  readonly repeated: readonly string[];
-}> {
+) {
   const { param = [], secretParam = [], require = [], onChange, install } = options;
   if (param.length + secretParam.length + require.length > 0 || (onChange ?? install) !== undefined)
     throw usageError('give --from, or the app in options, not both');

@@ -31,8 +31,13 @@ import { definitionFiles, inputName } from '../read-input.ts';
 import { addResumeCommand } from './site.ts';
 import { applyDefinition, diffOf, readDefinition } from './system-apps.ts';
 
+/** Returns a function that adds a command whose first argument is an app. */
+export function commandsOfApp(parent: CtlCommand) {
+  return (name: string, about: string) => parent.command(name).description(about).argument('<app>');
+}
+
 export function addDeclaredAppCommands(apps: CtlCommand, run: Run): void {
-  const ofApp = (name: string, about: string) => apps.command(name).description(about).argument('<app>');
+  const ofApp = commandsOfApp(apps);
   apps
     .command('apply')
     .description('create an app from a file, or change it in place: values, secrets and mappings stay')

@@ -21,18 +21,12 @@ export function addNextLeaderCommands(grove: CtlCommand, run: Run): void {
 
 function addStandbyCommands(grove: CtlCommand, run: Run): void {
   const standby = grove.command('standby').description('members that may take over when the leader is lost');
-  const add = standby
-    .command('add')
-    .description('let a member take over (leader only)')
-    .argument('<member>', memberHelp)
-    .examples('clinic-7');
-  addChangeOptions(add).action(run(addStandby));
-  const remove = standby
-    .command('remove')
-    .description('stop a member from taking over (leader only)')
-    .argument('<member>', memberHelp)
-    .examples('clinic-7');
-  addChangeOptions(remove).action(run(removeStandby));
+  const ofMember = (name: string, about: string) =>
+    addChangeOptions(
+      standby.command(name).description(about).argument('<member>', memberHelp).examples('clinic-7'),
+    );
+  ofMember('add', 'let a member take over (leader only)').action(run(addStandby));
+  ofMember('remove', 'stop a member from taking over (leader only)').action(run(removeStandby));
   const none = standby
     .command('none')
     .description('declare that the grove needs no standby (leader only)')
