@@ -8,18 +8,14 @@ export function groveSummary(status: GroveStatusAnswer): readonly Field[] {
   }
   return [
     ['grove', status.grove_id],
-    ...(status.state === 'leading'
-      ? []
-      : [['state', status.state === 'following' ? 'joined' : status.state] as const]),
+    ['state', status.state === 'leading' ? null : status.state === 'following' ? 'joined' : status.state],
     ['role', status.role === 'follower' ? 'member' : status.role],
     ['leader', status.leader_fp],
     ['version', `${status.current_seq}, published ${status.created_at}`],
     ['holds', `${count(status.members_count, 'member')}, ${count(status.params_count, 'param')}`],
-    ...(status.room === undefined ? [] : [['room', roomText(status.room)] as const]),
+    ['room', status.room && roomText(status.room)],
     ['linked', count(status.connected_peers, 'peer')],
-    ...(status.members_count === 1
-      ? []
-      : [['reached', status.was_dialled ? 'others reach it' : neverDialled] as const]),
+    ['reached', status.members_count === 1 ? null : status.was_dialled ? 'others reach it' : neverDialled],
   ];
 }
 
