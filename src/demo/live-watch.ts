@@ -19,8 +19,7 @@ export function createLiveWatch(
     note: (node: DemoNode, applied: Applied) => {
       if (!isLive) return;
       const { seq, at } = applied;
-      const nodes = unfinished.get(seq) ?? new Map<DemoNode, Applied>();
-      unfinished.set(seq, nodes.set(node, applied));
+      const nodes = unfinished.getOrInsertComputed(seq, () => new Map()).set(node, applied);
       const [oldest] = unfinished.keys();
       if (unfinished.size > unfinishedMax && oldest !== undefined) unfinished.delete(oldest);
       if (nodes.size < nodesCount) return;

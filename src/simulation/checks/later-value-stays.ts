@@ -22,7 +22,7 @@ interface Watch {
 }
 
 interface LaterValue {
-  readonly value: string;
+  readonly value: string | null;
   readonly sinceMs: number;
   /** The node's processes since then. */
   readonly processes: Set<unknown>;
@@ -43,8 +43,7 @@ export function laterValueStays(): Check {
     const isUndone = Object.values(before.wanted).some(isWrong) && time.now - before.sinceMs >= settlesMs;
     const isAlone = definition === before.definition && !changed.some((name) => isWrong(wanted[name]));
     const isLater = isUndone && isAlone && !isOnTrial && !before.isOnTrial && node.machine?.serving != null;
-    const values = expected.get(node) ?? new Map();
-    expected.set(node, values);
+    const values = expected.getOrInsertComputed(node, () => new Map());
     for (const [name, { sinceMs }] of values) if (time.now - sinceMs < settlesMs) values.delete(name);
     for (const name of changed)
       if (isLater) values.set(name, { value: wanted[name], sinceMs: time.now, processes: new Set() });
