@@ -146,34 +146,13 @@ export const appsMethods = {
     run: (call, { app, name }) => overwrittenText(call.node, app, name),
   }),
   /** Runs the app's install command. */
-  '/apps/install/invoke': method({
-    role: 'admin',
-    params: appParams,
-    result: result<Scheduled>(),
-    run: (call, { app }) => ask(call, app, { what: 'install' }, scheduled),
-  }),
+  '/apps/install/invoke': method({ ...asking('install'), result: result<Scheduled>() }),
   /** Writes the app's files again, and runs its commands. */
-  '/apps/run': method({
-    role: 'admin',
-    params: appParams,
-    result: result<Scheduled>(),
-    run: (call, { app }) => ask(call, app, { what: 'run' }, scheduled),
-  }),
+  '/apps/run': method({ ...asking('run'), result: result<Scheduled>() }),
   /** Tries a failed change again now. */
-  '/apps/retry': method({
-    role: 'admin',
-    params: appParams,
-    result: result<Scheduled>(),
-    run: (call, { app }) => ask(call, app, { what: 'retry' }, scheduled),
-  }),
+  '/apps/retry': method({ ...asking('retry'), result: result<Scheduled>() }),
   /** Stops the app's running command. */
-  '/apps/cancel': method({
-    role: 'admin',
-    storesNothing: true,
-    params: appParams,
-    result: result<Scheduled>(),
-    run: (call, { app }) => ask(call, app, { what: 'cancel' }, scheduled),
-  }),
+  '/apps/cancel': method({ ...asking('cancel'), storesNothing: true, result: result<Scheduled>() }),
   /** Keeps changes away from the app. */
   '/apps/hold': method({
     role: 'admin',
@@ -188,12 +167,7 @@ export const appsMethods = {
       ask(call, app, { what: 'hold', lastGood, forMs }, scheduled),
   }),
   /** Ends a hold. */
-  '/apps/resume': method({
-    role: 'admin',
-    params: appParams,
-    result: result<Scheduled>(),
-    run: (call, { app }) => ask(call, app, { what: 'resume' }, scheduled),
-  }),
+  '/apps/resume': method({ ...asking('resume'), result: result<Scheduled>() }),
   /** Sets an app param on this node. */
   '/apps/params/set': method({
     role: 'admin',
@@ -256,6 +230,12 @@ type Settled = AppApplied & Mapped;
 const applied = ['app', 'created', 'changed', 'schedule', 'generation'] as const;
 const scheduled = ['schedule', 'generation', 'not_waited_for'] as const;
 const mapped = ['app', 'app_param', 'grove_param', 'applied', 'seq', 'schedule', 'generation'] as const;
+
+/** The common part of the methods that take only the name of an app, and pass one word on to it. */
+function asking(what: 'install' | 'run' | 'retry' | 'cancel' | 'resume') {
+  const run = (call: DeployCall, { app }: { readonly app: string }) => ask(call, app, { what }, scheduled);
+  return { role: 'admin', params: appParams, run } as const;
+}
 
 async function create<Field extends keyof Settled>(
   call: DeployCall,

@@ -5,7 +5,7 @@ import { result } from '../../../operator/method.ts';
 import { seqSchema } from '../../../operator/schemas.ts';
 import { type DeployCaller, method } from '../../method.ts';
 import { readTrial, takeStep } from '../changes/trial-steps.ts';
-import { resumeParams, stepParams, widenParams } from '../contract/params.ts';
+import { resumeParams, stepParams, type WidenRequest, widenParams } from '../contract/params.ts';
 import type { Published } from '../contract/publish-results.ts';
 import type { TrialStatus } from '../contract/trial-results.ts';
 
@@ -18,31 +18,17 @@ export const trialsMethods = {
     run: readTrial,
   }),
   /** Gives the tried values to all members. */
-  '/grove/trial/promote': method({
-    role: 'publish',
-    params: stepParams,
-    result: result<Published>(),
-    run: (call: DeployCaller, request) => takeStep(call, 'promote', request),
-  }),
+  '/grove/trial/promote': method({ ...taking('promote'), params: stepParams, result: result<Published>() }),
   /** Takes the tried values back. */
-  '/grove/trial/abort': method({
-    role: 'publish',
-    params: stepParams,
-    result: result<Published>(),
-    run: (call: DeployCaller, request) => takeStep(call, 'abort', request),
-  }),
+  '/grove/trial/abort': method({ ...taking('abort'), params: stepParams, result: result<Published>() }),
   /** Adds `wave` to the members of the trial, or else its next planned wave. */
-  '/grove/trial/widen': method({
-    role: 'publish',
-    params: widenParams,
-    result: result<Published>(),
-    run: (call: DeployCaller, request) => takeStep(call, 'widen', request),
-  }),
+  '/grove/trial/widen': method({ ...taking('widen'), params: widenParams, result: result<Published>() }),
   /** Lets a paused trial go on. */
-  '/grove/trial/resume': method({
-    role: 'publish',
-    params: resumeParams,
-    result: result<Published>(),
-    run: (call: DeployCaller, request) => takeStep(call, 'resume', request),
-  }),
+  '/grove/trial/resume': method({ ...taking('resume'), params: resumeParams, result: result<Published>() }),
 };
+
+/** The common part of the methods that take one step of a trial. */
+function taking(step: Parameters<typeof takeStep>[1]) {
+  const run = (call: DeployCaller, request: WidenRequest) => takeStep(call, step, request);
+  return { role: 'publish', run } as const;
+}
