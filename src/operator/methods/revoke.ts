@@ -58,14 +58,7 @@ export const revokeMethods = {
       let answer: Revoked = { seq: status.current_seq, members_count: status.members_count };
       // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
       if (recovery !== undefined && mayRecover) {
-        const recovered = await change(
-          call,
-          { kind: 'take-over', recovery },
-          options,
-          numbered,
-          [],
-          stranding,
-        );
+        const recovered = await change(call, { kind: 'take-over', recovery }, options, numbered, stranding);
         if (!recovered.ok) return recovered;
         answer = { ...answer, ...recovered.value, recovered: true };
         expect_seq = undefined;
@@ -79,7 +72,6 @@ export const revokeMethods = {
           { kind: 'revoke', fp, ...(more.length > 0 && { others: more }) },
           { ...options, expect_seq },
           counted,
-          [],
           answer.recovered === true ? [] : stranding,
         );
         if (!revoked.ok) return revoked;

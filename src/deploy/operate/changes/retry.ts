@@ -103,7 +103,7 @@ async function publishForApp(
   const isUnknown = asked.length + skipped.length === 0;
   const unknown = isUnknown && ((await unknownApp(call, app)) ?? { app, on, hint: 'see `apps fleet`' });
   const objections = unknown ? [guarded('unknown-app', unknown)] : [];
-  return change(call, { kind: 'retry', scope }, options, numbered, [], objections);
+  return change(call, { kind: 'retry', scope }, options, numbered, objections);
 }
 
 /** For a request that only reads, and so has no guard to accept. */
@@ -170,7 +170,7 @@ async function publishRetry(
   options: PublishOptions,
   objections: Objections = [],
 ): Promise<Result<Retried, Refusal>> {
-  const published = await change(call, { kind: 'retry', scope }, options, numbered, [], objections);
+  const published = await change(call, { kind: 'retry', scope }, options, numbered, objections);
   if (!published.ok) return published;
   const retry = { text: describeRetry(scope, current), ...members };
   return answer(published.value, { retry }, obstacleNotes(members));

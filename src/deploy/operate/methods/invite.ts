@@ -128,7 +128,7 @@ export const inviteMethods = {
       const stranding = at === undefined ? null : refuseStranding(call.node, replaced[0], at);
       const outcome =
         groups.length === 0
-          ? await change(call, wanted, options, counted, [], [stranding])
+          ? await change(call, wanted, options, counted, [stranding])
           : await guardAndSubmit(call, { ...wanted, groups }, options, {
               answered: counted,
               objections: [stranding],
@@ -163,7 +163,7 @@ export const inviteMethods = {
       const stranding = refuseStranding(call.node, replaced[0]);
       const outcome = mayInherit
         ? await guardAndSubmit(call, wanted, options, { answered: counted, objections: [stranding] })
-        : await change(call, wanted, options, counted, [], [stranding]);
+        : await change(call, wanted, options, counted, [stranding]);
       return outcome.ok
         ? { ok: true, value: afterReplacing(call, replaced, keepsToken, outcome.value) }
         : outcome;
