@@ -15,9 +15,9 @@ import {
 import type { Payload, Place, Refusal, Result, RetryScope, Value } from '../../../protocol/types.ts';
 import { didYouMean, naturalOrder } from '../../../text/index.ts';
 import type { DeployCaller } from '../../method.ts';
-import type { RestartedMembers, RetriedMembers } from '../contract/change-results.ts';
+import type { RetriedMembers } from '../contract/change-results.ts';
 import type { Published, Restarted, Resumed, Retried } from '../contract/publish-results.ts';
-import { restartedMembers, resumedMembers, retriedMembers } from '../fleet/asked-members.ts';
+import { askedMembers, retriedMembers } from '../fleet/asked-members.ts';
 import { readFleet } from '../fleet/read-fleet.ts';
 import { type PublishOptions, withNotes } from '../publish/publish.ts';
 import { someOf } from '../review/change-effects.ts';
@@ -47,17 +47,10 @@ export async function restartApp(
   call: DeployCaller,
   request: AppRequest,
 ): Promise<Result<Restarted, Refusal>> {
-  const { app, on } = request;
-  const current = wantedVersion(call.node);
-  if (!current.ok) return current;
-  const level = new Names(current.value).level(on);
-  if (!level.ok) return level;
-  const scope = { app, ...level.value, restart: true as const };
-  const members = await restartedMembers(call.node, scope);
-  if (!members.ok) return namingTheLeader(call, members);
-  const { skipped, off = [] } = members.value;
-  const published = await publishForApp(call, request, scope, members.value);
+  const published = await publishForApp(call, request, { restart: true });
   if (!published.ok) return published;
+  const { app } = request;
+  const { skipped, off = [] } = published.value.members;
   const notes = sentence(
     skipped,
     (labels) =>
@@ -69,41 +62,42 @@ export async function restartApp(
         `${labels} ${off.length === 1 ? 'is' : 'are'} off. A member restarts ${app} when it is back, and after a boot only in the app's window, if it has one.`,
     ),
   );
-  const restart = { text: describeRetry(scope, current.value), ...members.value };
-  return answer(published.value, { restart }, notes);
+  return answer(published.value, { restart: published.value.members }, notes);
 }
 
 /** Publishes the request also for members whose last report shows no hold, because that report may be outdated. */
 export async function resumeApp(call: DeployCaller, request: AppRequest): Promise<Result<Resumed, Refusal>> {
-  const { app, on } = request;
-  const current = wantedVersion(call.node);
-  if (!current.ok) return current;
-  const level = new Names(current.value).level(on);
-  if (!level.ok) return level;
-  const scope = { app, ...level.value, resume: true as const };
-  const found = await resumedMembers(call.node, scope);
-  if (!found.ok) return namingTheLeader(call, found);
-  const { clocks, ...members } = found.value;
-  const published = await publishForApp(call, request, { ...scope, ...(clocks && { clocks }) }, members);
+  const published = await publishForApp(call, request, { resume: true });
   if (!published.ok) return published;
+  const { members } = published.value;
   const notes = [
-    ...sentence(members.skipped, (labels) => `No hold of ${app} is reported by ${labels}.`),
+    ...sentence(members.skipped, (labels) => `No hold of ${request.app} is reported by ${labels}.`),
     ...sentence(members.off ?? [], (labels) => `The hold ends when the member is back: ${labels}.`),
   ];
-  const resume = { text: describeRetry(scope, current.value), ...members };
-  return answer(published.value, { resume }, notes);
+  return answer(published.value, { resume: members }, notes);
 }
 
 async function publishForApp(
   call: DeployCaller,
   { app, on, ...options }: AppRequest,
-  scope: RetryScope,
-  { asked, skipped }: RestartedMembers,
+  kind: { readonly restart: true } | { readonly resume: true },
 ) {
-  const isUnknown = asked.length + skipped.length === 0;
+  const current = wantedVersion(call.node);
+  if (!current.ok) return current;
+  const level = new Names(current.value).level(on);
+  if (!level.ok) return level;
+  const scope = { app, ...level.value, ...kind };
+  const found = await askedMembers(call.node, scope);
+  if (!found.ok) return namingTheLeader(call, found);
+  const { clocks, ...sorted } = found.value;
+  const isUnknown = sorted.asked.length + sorted.skipped.length === 0;
   const unknown = isUnknown && ((await unknownApp(call, app)) ?? { app, on, hint: 'see `apps fleet`' });
   const objections = unknown ? [guarded('unknown-app', unknown)] : [];
-  return change(call, { kind: 'retry', scope }, options, numbered, objections);
+  const wanted = { kind: 'retry', scope: { ...scope, ...(clocks && { clocks }) } } as const;
+  const published = await change(call, wanted, options, numbered, objections);
+  if (!published.ok) return published;
+  const members = { text: describeRetry(scope, current.value), ...sorted };
+  return { ok: true, value: { seq: published.value.seq, members } } as const;
 }
 
 /** For a request that only reads, and so has no guard to accept. */

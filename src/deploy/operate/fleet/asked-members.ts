@@ -17,7 +17,7 @@ import {
   skippedWait,
   vanishedWhileTaking,
 } from '../../rules.ts';
-import type { RestartedMembers, ResumedMembers, RetriedMembers } from '../contract/change-results.ts';
+import type { RestartedMembers, RetriedMembers } from '../contract/change-results.ts';
 import { awaitFirstReports } from './first-reports.ts';
 
 type Sources = Pick<DeployView, 'system' | 'clock'>;
@@ -58,28 +58,21 @@ export async function retriedMembers(
   };
 }
 
-export async function restartedMembers(
+/** For a restart or a resume. Only a resume has `clocks`. */
+export async function askedMembers(
   parts: DeployView,
   scope: RetryScope,
-): Promise<Result<RestartedMembers, Refusal>> {
-  const members = await membersWithApp(parts, scope);
-  if (!members.ok) return members;
-  return { ok: true, value: sorted(members.value, (member) => isRestartSkipped(member, scope.app)) };
-}
-
-export async function resumedMembers(
-  parts: DeployView,
-  scope: RetryScope,
-): Promise<Result<ResumedMembers & Pick<RetryScope, 'clocks'>, Refusal>> {
-  const members = await membersWithApp(parts, scope);
-  if (!members.ok) return members;
+): Promise<Result<RestartedMembers & Pick<RetryScope, 'clocks'>, Refusal>> {
+  const { membership } = parts.system;
+  if (membership?.role === 'follower') return refusalOf('not-leader', membership.leaderFingerprint);
+  await awaitFirstReports(parts);
+  const members = membersOf(parts, scope, (member) => mayHaveApp(member, scope.app));
+  if (scope.restart) return { ok: true, value: sorted(members, (one) => isRestartSkipped(one, scope.app)) };
   const isSkipped = (member: JudgedMember) =>
     listedApp(member.evidence.heard?.report, scope.app) !== undefined &&
     !failureCodes(member, scope.app).includes('on-hold');
-  const heldFirst = members.value.toSorted(
-    (left, right) => Number(isSkipped(left)) - Number(isSkipped(right)),
-  );
-  return { ok: true, value: { ...sorted(members.value, isSkipped), ...clocksOf(parts, heldFirst) } };
+  const heldFirst = members.toSorted((left, right) => Number(isSkipped(left)) - Number(isSkipped(right)));
+  return { ok: true, value: { ...sorted(members, isSkipped), ...clocksOf(parts, heldFirst) } };
 }
 
 /** A report is dated to the second, and may be on its way for some seconds. */
@@ -97,16 +90,6 @@ function clocksOf({ system }: Sources, members: readonly JudgedMember[]): Pick<R
     return seconds > 0 || seconds < -reportDelaySecondsMax ? [[clockKey(fp), seconds] as const] : [];
   });
   return differing.length === 0 ? {} : { clocks: Object.fromEntries(differing.slice(0, clocksMax)) };
-}
-
-async function membersWithApp(
-  parts: DeployView,
-  scope: RetryScope,
-): Promise<Result<readonly JudgedMember[], Refusal>> {
-  const { membership } = parts.system;
-  if (membership?.role === 'follower') return refusalOf('not-leader', membership.leaderFingerprint);
-  await awaitFirstReports(parts);
-  return { ok: true, value: membersOf(parts, scope, (member) => mayHaveApp(member, scope.app)) };
 }
 
 function sorted(

@@ -1,6 +1,6 @@
 /** Whole nodes whose leader ends a hold. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { resumedMembers } from '../../../../src/deploy/operate/fleet/asked-members.ts';
+import { askedMembers } from '../../../../src/deploy/operate/fleet/asked-members.ts';
 import { rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';
 
@@ -19,7 +19,7 @@ async function hold(): Promise<void> {
 async function resume(): Promise<void> {
   const scope = { app: 'web', on: site.fingerprint, resume: true } as const;
   const parts = { ...leader, ownFingerprint: leader.fingerprint, startedMs: 0, loopbackOnly: false };
-  const found = await resumedMembers(parts, scope);
+  const found = await askedMembers(parts, scope);
   const clocks = found.ok ? found.value.clocks : undefined;
   await leader.change({ kind: 'retry', scope: { ...scope, ...(clocks && { clocks }) } });
   grove.advance(30_000);
