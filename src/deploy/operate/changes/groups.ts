@@ -77,13 +77,11 @@ export async function moveBetweenGroups(
   const current = wantedVersion(call.node);
   if (!current.ok) return current;
   const names = new Names(current.value);
-  const [from, to, moving] = [
-    names.group(request.from),
-    names.group(request.to),
-    names.members(request.members),
-  ];
+  const from = names.group(request.from);
   if (!from.ok) return from;
+  const to = names.group(request.to);
   if (!to.ok) return to;
+  const moving = names.members(request.members);
   if (!moving.ok) return moving;
   if (from.value === to.value) return refuseField('to', 'name another group');
   const stranger = moving.value.find(
