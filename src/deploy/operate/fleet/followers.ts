@@ -153,17 +153,16 @@ export function missingParams(parts: DeployView): readonly Problem[] {
 function missingHere(parts: DeployView): readonly Problem[] {
   const missing = parts.store.apps.missingFollows().slice(0, missingMax);
   return missing.map(({ groveParam: name, ...follower }) =>
-    problemOf('param-missing', follower, {
-      name,
-      isSecret: wantsSecret(parts, name),
-      othersHaveIt: isOnSomeLevel(currentPayload(parts), name),
-      only: currentPayload(parts)?.members.find(({ fp }) => fp === parts.ownFingerprint),
-    }),
+    problemOf('param-missing', follower, missingFacts(parts, name, new Set([parts.ownFingerprint]))),
   );
 }
 
-function isOnSomeLevel(payload: Payload | null, name: string): boolean {
-  return payload !== null && allValues(payload).some((value) => value.name === name);
+/** `followers`: the fingerprints of the members that miss the param. */
+function missingFacts(parts: DeployView, name: string, followers: ReadonlySet<string>) {
+  const payload = currentPayload(parts);
+  const othersHaveIt = payload !== null && allValues(payload).some((value) => value.name === name);
+  const only = followers.size === 1 ? payload?.members.find(({ fp }) => followers.has(fp)) : undefined;
+  return { name, isSecret: wantsSecret(parts, name), othersHaveIt, only };
 }
 
 // g[impl report.missing]
@@ -184,13 +183,7 @@ function missingElsewhere(parts: DeployView): readonly Problem[] {
   }
   return [...followers].map(([name, members]) => {
     const labels = [...members].map((fp) => memberName(parts, fp));
-    const only = members.size === 1 ? payload.members.find(({ fp }) => members.has(fp)) : undefined;
-    const facts = {
-      name,
-      isSecret: wantsSecret(parts, name),
-      othersHaveIt: isOnSomeLevel(payload, name),
-      only,
-    };
+    const facts = missingFacts(parts, name, members);
     return problemOf('param-missing', { members: fewOf(labels, labelsMax) }, facts);
   });
 }
