@@ -77,10 +77,7 @@ export function successJson({ publishes, latencies, members, trial, signedApp }:
     nodes: nodeCount,
     converged: true,
     publishes,
-    latency_ms:
-      spread === null
-        ? null
-        : { min: rounded(spread.min), p50: rounded(spread.p50), max: rounded(spread.max) },
+    latency_ms: spread && { min: rounded(spread.min), p50: rounded(spread.p50), max: rounded(spread.max) },
     members: members.map(({ payloadHash, appRuns, ...member }) => ({
       ...member,
       payload_hash: payloadHash,

@@ -8,7 +8,6 @@ import type { AppRow, MappingRow } from '../../deploy/ports.ts';
 import { rejoinRouteNote } from '../../ports/index.ts';
 import { isWrongValue } from '../plan/app-instructions.ts';
 import { serviceApp } from '../plan/service-instructions.ts';
-import type { ParamValues } from '../world/programs.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { isServiceBehind } from './service-runs-what-worked.ts';
@@ -78,9 +77,8 @@ function firstUndelivered(node: SimulatedNode): string | null {
 }
 
 function wasShown(node: SimulatedNode, { definition: { name, params } }: AppRow): boolean {
-  const { programs } = node;
-  const nothing: ParamValues = {};
-  const received = programs.told.has(name) ? programs.told.get(name) : nothing;
+  const { told } = node.programs;
+  const received = told.has(name) ? told.get(name) : {};
   if (received === null || received === undefined) return false;
   return params.every((param) => {
     const held = storedText(node, name, param.name) ?? param.default_value;

@@ -31,8 +31,7 @@ export function claimsAreStored(): Check {
   };
 }
 
-function unstored(node: SimulatedNode, message: GroveMessage): string | null {
-  if (message.type !== 'version') return claim(node, message);
+function unstored(node: SimulatedNode, message: Extract<GroveMessage, { type: 'version' }>): string | null {
   const { seq, leader_fp } = message.payload;
   const stored = node.onDisk?.seq ?? 0;
   return leader_fp === node.fingerprint && typeof seq === 'number' && seq > stored

@@ -42,10 +42,7 @@ export class FetchTurns {
     return { bytes, waitMs };
   }
 
-  received(
-    bytes: number,
-    { askedBytes, roundTripMs }: { readonly askedBytes: number; readonly roundTripMs: number },
-  ): void {
+  received(bytes: number, askedBytes: number, roundTripMs: number): void {
     this.#cap.refund(askedBytes - bytes);
     this.#window.received(bytes, { nowMs: this.#clock.monotonicMs(), roundTripMs });
   }
