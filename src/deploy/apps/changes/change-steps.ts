@@ -40,7 +40,7 @@ import {
   savedFiles,
   writeJournal,
 } from './task-journal.ts';
-import { type Ending, plainNews, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Ending, outcomeOf, plainNews, type Steps, type TaskRun, wait } from './task-run.ts';
 
 type ComparedFile = Comparison['files'][number];
 
@@ -177,9 +177,7 @@ function* compareRendered(
   let outcome =
     link !== null
       ? refusalBehind(link, render.target)
-      : yield* wait<ActionOutcome<FileComparison>>((resume) =>
-          run.parts.actions.compareFile(request, resume),
-        );
+      : yield* outcomeOf(run.parts.actions.compareFile, request);
   if (!outcome.ok && link === null && isEarlierDefinition === true)
     outcome = yield* compareWithJournal(run, request, outcome);
   const comparison = outcome.ok ? outcome.result : null;
@@ -209,5 +207,5 @@ function* compareWithJournal(
     render: { ...render, template: isBinary ? '{{text | from-base64}}' : '{{{text}}}', template_file: null },
     values: { text: isBinary ? encodeBase64(bytes) : text },
   };
-  return yield* wait((resume) => run.parts.actions.compareFile(verbatim, resume));
+  return yield* outcomeOf(run.parts.actions.compareFile, verbatim);
 }

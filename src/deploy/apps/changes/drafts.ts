@@ -1,7 +1,6 @@
 /** The files that a task has rendered and not yet written. */
 
 import type {
-  ActionOutcome,
   AppContent,
   AppFileRow,
   ChangeFailure,
@@ -13,7 +12,7 @@ import type { AppRender, AppValues } from '../rules/index.ts';
 import { hasSameBytes } from './contents.ts';
 import { putBackForOthers, takenAway } from './dropped-files.ts';
 import { placedLinkAbove } from './placed-links.ts';
-import { type Copy, failedStep, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Copy, failedStep, outcomeOf, type Steps, type TaskRun } from './task-run.ts';
 
 export interface Drafted extends Omit<FileDraft, 'content' | 'found'> {
   readonly render: AppRender;
@@ -32,9 +31,7 @@ export function* draftAll(
   const drafts: Drafted[] = [];
   for (const render of renders) {
     const request = renderRequest(run, render, values, stamp);
-    const draft = yield* wait<ActionOutcome<FileDraft>>((resume) =>
-      run.parts.actions.draftFile(request, resume),
-    );
+    const draft = yield* outcomeOf(run.parts.actions.draftFile, request);
     if (!draft.ok) return failedStep('render', draft.failure);
     const missing = placedLinkAbove(run, render.target) !== null && {
       found: null,

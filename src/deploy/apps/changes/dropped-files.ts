@@ -22,7 +22,7 @@ import { digestOf, hasSameBytes, modeInSeal } from './contents.ts';
 import { placedLinkAbove } from './placed-links.ts';
 import { depthOf, directoriesOf, removeEmptied, withKeepAdvice } from './source-directories.ts';
 import { unwrittenCopy } from './task-ledger.ts';
-import { type Steps, type TaskRun, wait } from './task-run.ts';
+import { outcomeOf, type Steps, type TaskRun } from './task-run.ts';
 
 /** The seal of a file that the node has deleted: its absence is no drift. */
 export const takenAway = 'taken away';
@@ -235,15 +235,13 @@ export function* readTarget(
 ): Steps<ActionOutcome<FoundFile | FoundCopy | null>> {
   if (isCopy) return yield* inspect(run, target);
   if (placedLinkAbove(run, target) !== null) return { ok: true, result: null };
-  return yield* wait((resume) => run.parts.actions.readFile(target, resume));
+  return yield* outcomeOf(run.parts.actions.readFile, target);
 }
 
 export function* inspect(run: TaskRun, target: string): Steps<ActionOutcome<FoundCopy | null>> {
   if (placedLinkAbove(run, target) !== null) return { ok: true, result: null };
   const seen = lastSeen(run, target);
-  const found = yield* wait<ActionOutcome<FoundCopy | null>>((resume) =>
-    run.copies.inspect({ target, seen }, resume),
-  );
+  const found = yield* outcomeOf(run.copies.inspect, { target, seen });
   if (!found.ok || found.result === null) return withKeepAdvice(run, target, found);
   const { content, seal } = found.result;
   if (seal !== seen?.seal) run.seen.set(target, { ...content, seal });

@@ -12,12 +12,12 @@
  * blocks its repair. A check is given only text that the app has rendered, because it may execute `{{file}}` as root.
  */
 
-import type { ActionOutcome, AppContent, ChangeFailure, JournalEntry } from '../../ports.ts';
+import type { AppContent, ChangeFailure, JournalEntry } from '../../ports.ts';
 import { type AppCommand, type AppValues, candidateMark, fileNameOf, type HookNews } from '../rules/index.ts';
 import { type Drafted, draftAll, fileOf, isAsWritten, isSameFile, isWritten } from './drafts.ts';
 import { isAsListed } from './dropped-files.ts';
 import { withStaged } from './source-store.ts';
-import { type Ending, failureOf, type QuietCheck, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Ending, failureOf, outcomeOf, type QuietCheck, type Steps, type TaskRun } from './task-run.ts';
 
 /**
  * `inPlace`: when all new files are in place, because the check may read the broken file that the candidate replaces.
@@ -158,9 +158,7 @@ function* withCandidate(
     return yield* withStaged(run, files, (directory) => useAt(`${directory}/${name}`));
   }
   const stage = (bytes: Uint8Array | null) =>
-    wait<ActionOutcome<string>>((resume) =>
-      run.parts.actions.stageFile({ app: run.app, target, bytes }, resume),
-    );
+    outcomeOf(run.parts.actions.stageFile, { app: run.app, target, bytes });
   const staged = yield* stage(candidate.bytes);
   if (!staged.ok) return failureOf('check', staged);
   const failure = yield* useAt(staged.result);

@@ -5,11 +5,11 @@
  * Grove edits only its own lists, so it removes its own entry. The app's note keeps the list's whole text, and names the duplicate source.
  * Later lists omit that source while another file on the machine defines it.
  */
-import type { ActionOutcome, FoundFile, PackageNote, RenderResult } from '../../ports.ts';
+import type { PackageNote } from '../../ports.ts';
 import { entriesOfList, sourceName, withoutSources } from '../rules/index.ts';
 import { ask, type Obstacle } from './apt-programs.ts';
 import { amendNote, readNote } from './package-note.ts';
-import { type Steps, type TaskRun, wait } from './task-run.ts';
+import { outcomeOf, type Steps, type TaskRun } from './task-run.ts';
 
 export type Problem = { readonly message: string };
 
@@ -100,7 +100,7 @@ function* holdersOf(run: TaskRun, source: string): Steps<readonly Holder[] | Pro
   for (const app of appsWithLists(run)) {
     const path = yield* listPath(run, app);
     if (typeof path === 'object') return path;
-    const found = yield* readList(run, path);
+    const found = yield* outcomeOf(run.parts.actions.readFile, path);
     if (!found.ok) return found.failure;
     const [note, text] = [readNote(run, app), new TextDecoder().decode(found.result?.content.bytes)];
     const entries = entriesOfList(text).filter((entry) => entry.source === source);
@@ -115,18 +115,12 @@ function appsWithLists(run: TaskRun): readonly string[] {
   return apps.filter((app) => readNote(run, app).sourceList !== undefined);
 }
 
-function readList(run: TaskRun, path: string): Steps<ActionOutcome<FoundFile | null>> {
-  return wait((resume) => run.parts.actions.readFile(path, resume));
-}
-
 function* writeList(run: TaskRun, target: string, text: string | undefined): Steps<Problem | null> {
   const content = text ? { bytes: new TextEncoder().encode(text), mode: 0o644 } : null;
-  const found = yield* readList(run, target);
+  const found = yield* outcomeOf(run.parts.actions.readFile, target);
   if (!found.ok) return found.failure;
   const known = found.result && { target, seal: found.result.seal, madeFrom: '' };
   const request = { app: run.app, target, content, known, madeFrom: '', secrets: [] };
-  const put = yield* wait<ActionOutcome<RenderResult>>((resume) =>
-    run.parts.actions.putFile({ ...request, makesDirectory: true }, resume),
-  );
+  const put = yield* outcomeOf(run.parts.actions.putFile, { ...request, makesDirectory: true });
   return put.ok ? null : put.failure;
 }

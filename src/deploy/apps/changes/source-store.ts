@@ -15,7 +15,7 @@ import type {
   StagedCopy,
 } from '../../ports.ts';
 import { contentDigest, neededSources, pinnedSource, tryLaterExitCode } from '../rules/index.ts';
-import { type Ending, failureOf, type Steps, type TaskRun, wait } from './task-run.ts';
+import { type Ending, failureOf, outcomeOf, type Steps, type TaskRun, wait } from './task-run.ts';
 
 /** The node finds a damaged block only by reading it, so a task goes on asking after the first that it misses. */
 const missedMax = 64;
@@ -88,14 +88,14 @@ export function* withStaged(
   files: readonly StagedCopy[],
   use: (directory: string) => Ending,
 ): Ending {
-  const staged = yield* wait<ActionOutcome<string>>((resume) => run.copies.stage(files, resume));
+  const staged = yield* outcomeOf(run.copies.stage, files);
   const failure = staged.ok ? yield* use(staged.result) : tryLater(run, staged.failure.message);
   yield* removeStaged(run);
   return failure;
 }
 
 export function* removeStaged(run: TaskRun): Steps<void> {
-  const removed = yield* wait<ActionOutcome<string>>((resume) => run.copies.stage([], resume));
+  const removed = yield* outcomeOf(run.copies.stage, []);
   if (!removed.ok) run.remarks.push(removed.failure.message);
 }
 
@@ -140,7 +140,7 @@ export function* collect(
 }
 
 export function* keepOnly(run: TaskRun, hashes: ReadonlySet<string>): Ending {
-  return recordOf(run) && failureOf('render', yield* wait((resume) => run.copies.keepOnly(hashes, resume)));
+  return recordOf(run) && failureOf('render', yield* outcomeOf(run.copies.keepOnly, hashes));
 }
 
 function readStored(run: TaskRun, object: ObjectRef): Steps<Uint8Array | null> {

@@ -17,6 +17,7 @@ import type {
   ChangeOutcome,
   CheckResult,
   CopyContent,
+  Done,
   FileLedger,
   FileSeals,
   HookEnd,
@@ -97,6 +98,13 @@ export type Ending = Steps<ChangeFailure | null>;
 /** Waits until `start` calls its argument. */
 export function* wait<Value>(start: (resume: (value: Value) => void) => void): Steps<Value> {
   return (yield start) as Value;
+}
+
+/** A function of the ports for actions and copies. It is called without its object. */
+type Action<Request, Result, Cancel> = (request: Request, done: Done<Result>) => Cancel;
+
+export function outcomeOf<Request, Result>(action: Action<Request, Result, unknown>, request: Request) {
+  return wait<ActionOutcome<Result>>((resume) => action(request, resume));
 }
 
 /** `broke` is called before a programming error is thrown on. */
@@ -349,7 +357,7 @@ export class TaskRun {
     if (signal !== null && isStepDue({ kind: 'signal', signal }, progress)) {
       const failure =
         this.#begin('signal', null) ??
-        failureOf('signal', yield* wait((resume) => this.parts.actions.signalProcess(signal, resume)));
+        failureOf('signal', yield* outcomeOf(this.parts.actions.signalProcess, signal));
       if (failure !== null) return failure;
     }
     if (restart === null || !(yield* this.#isRestartDue(restart, progress))) return null;
@@ -447,9 +455,8 @@ export class TaskRun {
 
   /** Asks the address of `confirm.http`, and lists the answer as the health check. */
   *checkHttp(address: string, values: AppValues): Ending {
-    const outcome = yield* this.#program<ActionOutcome<number>>((resume) =>
-      this.parts.actions.probeHttp({ address, values, timeoutMs: httpProbeTimeoutMs }, resume),
-    );
+    const request = { address, values, timeoutMs: httpProbeTimeoutMs };
+    const outcome = yield* this.#act(this.parts.actions.probeHttp, request);
     if (outcome === null) return this.stopped('confirm');
     const output = `${outcome.ok ? `${address} answered with status ${outcome.result}` : outcome.failure.message}\n`;
     this.#checks.set(healthCheckName, { name: healthCheckName, passed: outcome.ok, exitCode: null, output });
@@ -523,9 +530,7 @@ export class TaskRun {
     const unit = runningUnit(this.definition);
     if (unit === null) return 'unknown';
     const request = { id: `${this.#task.id}-unit`, unit, wasRunning: this.known(unit) !== null };
-    const outcome = yield* this.#program<ActionOutcome<UnitRunState>>((resume) =>
-      this.parts.actions.compareUnit(request, resume),
-    );
+    const outcome = yield* this.#act(this.parts.actions.compareUnit, request);
     const runState = outcome?.ok === true ? outcome.result : 'unknown';
     if (remembers && runState === 'runs' && !request.wasRunning)
       this.remember({ target: unit, seal: 'runs', madeFrom: '' });
@@ -534,9 +539,7 @@ export class TaskRun {
 
   /** Stops the units whose files are about to be deleted. */
   *stopUnits(files: readonly string[]): Ending {
-    const outcome = yield* this.#program<ActionOutcome<readonly string[]>>((resume) =>
-      this.parts.actions.stopUnits({ id: `${this.#task.id}-restart`, files }, resume),
-    );
+    const outcome = yield* this.#act(this.parts.actions.stopUnits, { id: `${this.#task.id}-restart`, files });
     // A stop that failed or was cut short may have ended a service too.
     if (outcome?.ok !== true || outcome.result.length > 0) this.touch();
     return outcome === null ? { step: 'restart', message: stoppedMessage } : failureOf('restart', outcome);
@@ -552,9 +555,8 @@ export class TaskRun {
   *invocation(): Steps<string | null> {
     const { restart } = this.definition;
     if (restart === null) return null;
-    const outcome = yield* this.#program<ActionOutcome<string | null>>((resume) =>
-      this.parts.actions.unitInvocation({ id: `${this.#task.id}-unit`, unit: restart.unit }, resume),
-    );
+    const request = { id: `${this.#task.id}-unit`, unit: restart.unit };
+    const outcome = yield* this.#act(this.parts.actions.unitInvocation, request);
     return outcome?.ok === true ? outcome.result : null;
   }
 
@@ -598,9 +600,8 @@ export class TaskRun {
 
   /** `unit` null: the app has written a unit's file. systemd is not asked then, because it goes by times, and a clock can be wrong. */
   *#reloadUnits(unit: string | null): Ending {
-    const outcome = yield* this.#program<ActionOutcome<null>>((resume) =>
-      this.parts.actions.reloadUnits({ id: `${this.#task.id}-restart`, unit }, resume),
-    );
+    const request = { id: `${this.#task.id}-restart`, unit };
+    const outcome = yield* this.#act(this.parts.actions.reloadUnits, request);
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
     if (outcome.ok || unit === null || outcome.failure.mayLackRights !== true)
       return failureOf('restart', outcome);
@@ -617,9 +618,8 @@ export class TaskRun {
     // A process that only reloads keeps the command line and the variables of its earlier unit.
     const restart =
       hasNewUnit && asked.action === 'reload-or-restart' ? { ...asked, action: 'restart' as const } : asked;
-    const outcome = yield* this.#program<ActionOutcome<HookEnd>>((resume) =>
-      this.parts.actions.restartUnit({ id: `${this.#task.id}-restart`, restart }, resume),
-    );
+    const request = { id: `${this.#task.id}-restart`, restart };
+    const outcome = yield* this.#act(this.parts.actions.restartUnit, request);
     if (outcome === null) return { step: 'restart', message: stoppedMessage };
     // A process that has only reloaded is not replaced, and its lines have the error.
     // The unchanged id alone does not prove a reload: a process that is slow to stop keeps its id too.
@@ -651,6 +651,10 @@ export class TaskRun {
     const sinceMs = this.parts.now?.();
     if (replacedId === undefined || sinceMs === undefined) return undefined;
     return { note: { sinceMs, replacedId, replacedPid }, canReload: !/^CanReload=no$/m.test(shown) };
+  }
+
+  #act<Request, Result>(action: Action<Request, Result, () => void>, request: Request) {
+    return this.#program<ActionOutcome<Result>>((resume) => action(request, resume));
   }
 
   /** Null: the task was stopped before the program began, or cancelled while it ran. */
