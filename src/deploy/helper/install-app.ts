@@ -210,8 +210,7 @@ export function addAppSigners(path: string, given: SignerList): void {
     throw new Error(`${path} would be longer than ${appSignersBytesMax} bytes: remove keys from it`);
   try {
     makePublicDirectory(dirname(path));
-    replaceFileDurably(path, bytes, 0o644);
-    chmodSync(path, 0o644);
+    write(path, bytes, 0o644);
   } catch (cause) {
     throw new Error(`${path} cannot be written: ${isRoot() ? fileReason(cause) : 'run this with sudo'}`, {
       cause,
