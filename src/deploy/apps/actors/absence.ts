@@ -6,7 +6,7 @@
  */
 
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import { orWarning } from '../../../../actors/store-failure.ts';
 import type { GroveStore } from '../../../ports/index.ts';
 import { parseTimestamp, payloadView } from '../../../protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
@@ -76,11 +76,8 @@ export class Absence {
     this.#ports = ports;
     this.#log = log;
     this.#startedMs = ports.clock.monotonicMs();
-    this.#startSeq =
-      whenStoreFails<number | undefined>(
-        () => ports.store.inForce()?.payload.seq,
-        (detail) => void log.warn('the version at the start could not be read', { detail }),
-      ) ?? 0;
+    const seqInForce = () => ports.store.inForce()?.payload.seq ?? 0;
+    this.#startSeq = orWarning(log, 'the version at the start could not be read', 0, seqInForce);
   }
 
   /** `seq`: the version that the peer holds. */
@@ -88,18 +85,15 @@ export class Absence {
     const { store, clock } = this.#ports;
     const earlier = this.#greeting;
     if (earlier !== undefined && !this.#mayGiveWay(earlier)) return;
-    whenStoreFails(
-      () => {
-        const current = store.inForce()?.payload;
-        if (earlier !== undefined && seq <= (current?.seq ?? 0)) return;
-        const greeting = { seq, isLeader: fingerprint === current?.leader_fp, atMs: clock.now() };
-        const restore = store.note(restoreNote);
-        if (restore != null && restore.greeting?.atMs === earlier?.atMs)
-          store.keepNotes(restoreNote.of({ ...restore, greeting }));
-        this.#greeting = greeting;
-      },
-      (detail) => this.#log.warn('the first greeting after the start could not be noted', { detail }),
-    );
+    orWarning(this.#log, 'the first greeting after the start could not be noted', undefined, () => {
+      const current = store.inForce()?.payload;
+      if (earlier !== undefined && seq <= (current?.seq ?? 0)) return;
+      const greeting = { seq, isLeader: fingerprint === current?.leader_fp, atMs: clock.now() };
+      const restore = store.note(restoreNote);
+      if (restore != null && restore.greeting?.atMs === earlier?.atMs)
+        store.keepNotes(restoreNote.of({ ...restore, greeting }));
+      this.#greeting = greeting;
+    });
   }
 
   /** After a power cut, sites that have missed the same versions may greet each other before any other peer does. */

@@ -2,7 +2,7 @@
 
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import type { Inbox } from '../../../../actors/inbox.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import { orWarning } from '../../../../actors/store-failure.ts';
 import {
   boundedDiagnosis,
   type DiagnosisRefusal,
@@ -146,10 +146,8 @@ export class DiagnoseRunner {
   }
 
   #unlessUnreadable<Result>(read: () => Result): Result | 'unreadable' {
-    return whenStoreFails<Result | 'unreadable'>(read, (detail) => {
-      this.#needs.log.warn('the apps could not be read for a diagnosis', { detail });
-      return 'unreadable';
-    });
+    const warning = 'the apps could not be read for a diagnosis';
+    return orWarning<Result | 'unreadable'>(this.#needs.log, warning, 'unreadable', read);
   }
 }
 

@@ -1,5 +1,5 @@
 /** Repairs what damage of the store has done to apps. It also runs while the apps wait: see `undoUnconfirmed` and `repairFollowedValues`. */
-import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
+import { callbackActor, orWarning } from '../../../../actors/index.ts';
 import { logFailure } from '../../../../actors/log-failure.ts';
 import { actorFailure } from '../../../../machines/index.ts';
 import { repairFollowedValues } from './followed-values.ts';
@@ -11,10 +11,8 @@ export function repairsActor(needs: UndoNeeds) {
     for (const { app } of ports.store.apps.followingApps()) repairFollowedValues(needs, app);
   };
   return callbackActor(({ receive, self, system, inbox }) => {
-    const stopUndoing = whenStoreFails<(() => void) | undefined>(
-      () => undoUnconfirmed(needs, self),
-      (detail) => void log.warn('unconfirmed changes could not be read', { detail }),
-    );
+    const undo = () => undoUnconfirmed(needs, self);
+    const stopUndoing = orWarning(log, 'unconfirmed changes could not be read', () => {}, undo);
     receive((event) => {
       if (!('error' in event && 'actorId' in event)) return;
       // This actor's replacement starts a failed undo again. The undo's error is not passed on, because it may quote a secret.
@@ -22,11 +20,11 @@ export function repairsActor(needs: UndoNeeds) {
       throw new Error(`${event.actorId} failed`);
     });
     const checked = inbox.callback('store.checked', () =>
-      whenStoreFails(repairValues, (detail) => log.warn('followed values could not be checked', { detail })),
+      orWarning(log, 'followed values could not be checked', undefined, repairValues),
     );
     const stopWatching = ports.store.care.watch((news) => news === 'checked' && checked());
     return () => {
-      stopUndoing?.();
+      stopUndoing();
       stopWatching();
     };
   });

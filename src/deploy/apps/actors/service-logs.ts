@@ -5,7 +5,7 @@
  */
 
 import type { Inbox } from '../../../../actors/inbox.ts';
-import { whenStoreFails } from '../../../../actors/store-failure.ts';
+import { orWarning } from '../../../../actors/store-failure.ts';
 import { errorExcerpt, reasonBytesMax } from '../../../protocol/index.ts';
 import type { AppRow, ChangeOutcome, RestartNote } from '../../ports.ts';
 import { hiddenEnds, isRepairing } from '../rules/index.ts';
@@ -98,9 +98,7 @@ export class ServiceLogs {
   }
 
   #unlessUnreadable<Result>(read: () => Result): Result | undefined {
-    return whenStoreFails(
-      read,
-      (detail) => void this.#needs.log.warn("a service's log could not be read", { detail }),
-    );
+    const warning = "a service's log could not be read";
+    return orWarning<Result | undefined>(this.#needs.log, warning, undefined, read);
   }
 }
