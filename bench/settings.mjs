@@ -75,7 +75,7 @@ export const long = {
     programs: 5,
     documentBytes: 16,
     settleMs: 1_000,
-    loopback: { rounds: 2, warmUps: 20, publishes: 80, gapMs: 50 },
+    loopback: { rounds: 4, warmUps: 20, publishes: 80, gapMs: 50 },
     line: { rounds: 3, warmUps: 5, publishes: 100, gapMs: 50, link: { delayMs: 150, lossPercent: 3 } },
   },
   lines: {
