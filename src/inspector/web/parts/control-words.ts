@@ -22,7 +22,7 @@ const controls: { readonly [option: string]: string } = {
   '--try-on': '“Try first on…”',
 };
 
-/** By the command that lists or does the same. `…` stands for the name of an app or a param, and for what follows it. */
+/** The view or button that replaces each command. `…` stands for the name of an app or a param, and for what follows it. */
 const views: { readonly [command: string]: string } = {
   'apps fleet': '“Apps”',
   'apps fleet …': '“Apps”',
