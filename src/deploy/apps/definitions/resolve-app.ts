@@ -1,5 +1,5 @@
 /** What one definition makes of one member's values, by the rules that the member itself applies, and what is wrong with the result. */
-import { isSealed, memberLabelName, memoized, secretMark, utf8Length } from '../../../protocol/index.ts';
+import { exceedsBytes, isSealed, memberLabelName, memoized, secretMark } from '../../../protocol/index.ts';
 import type { SealedValue, Value } from '../../../protocol/types.ts';
 import type { AppDefinition, AppParam, AppValues } from '../rules/app-types.ts';
 import { type AppProblem, boundValueProblem, commandsOf, hookValuesBytesMax } from '../rules/index.ts';
@@ -78,11 +78,18 @@ function resolveParam(
   }
   const value = isSealed(given) ? openSecret(given) : given.value;
   if (value === null && isSecret) return as('unknown', secretMark);
-  const problem = boundValueProblem(param, { name: follows, kind: given.kind, value: value ?? '' });
+  const problem = isSealed(given)
+    ? boundValueProblem(param, { name: follows, kind: given.kind, value: value ?? '' })
+    : plainValueProblem(param)(given);
   if (problem === null) return as('followed', value);
   const text = `${name} will refuse the value of ${follows}, which ${problem}`;
   return { ...as('refused', null), problem: { code: 'refused-value', name: follows, text } };
 }
+
+/** Most members share most of their values, and a version keeps most values of the one before it. */
+const plainValueProblem = memoized((param: AppParam) =>
+  memoized(({ name, kind, value }: Value) => boundValueProblem(param, { name, kind, value })),
+);
 
 /** What happens to an app whose param has no default, and follows a name without a value. */
 export function withoutValue({ name, required, secret }: AppParam): string {
@@ -95,8 +102,8 @@ export function withoutValue({ name, required, secret }: AppParam): string {
 // g[impl capacity.bounds]
 /** A raised capacity holds more than the kernel gives to one command. */
 function sizeProblems({ definition, params }: WithParams): readonly AppProblem[] {
-  const bytes = params.reduce((sum, { value }) => sum + utf8Length(value ?? ''), 0);
-  if (bytes <= hookValuesBytesMax || commandsOf(definition).length === 0) return [];
+  const values = params.map(({ value }) => value).join('');
+  if (!exceedsBytes(values, hookValuesBytesMax) || commandsOf(definition).length === 0) return [];
   const text = `its values have more than ${hookValuesBytesMax} bytes together, so its commands may not start: shorten them, or divide them among several apps`;
   return [{ code: 'refused-value', text }];
 }

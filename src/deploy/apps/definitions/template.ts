@@ -34,9 +34,11 @@ export interface Rendered {
   readonly named: readonly string[];
 }
 
-export interface Filled extends Omit<Rendered, 'named'> {
+export interface Filled {
   /** The sections that took a text such as `false` for a value, each with the param that has the text. */
   readonly falseSections: ReadonlyMap<Section, string>;
+  /** Joins the file's content, which a check of many members does not need. */
+  content(): Omit<Rendered, 'named'>;
 }
 
 /** Tags visited and characters read. Nested lists multiply them, also where nothing is written. */
@@ -61,8 +63,7 @@ export function renderTemplate(
   if (!read.ok) return read;
   const filled = fillTemplate(read.value, values, masked);
   if (!filled.ok) return filled;
-  const { falseSections: _, ...content } = filled.value;
-  return { ok: true, value: { ...content, named: namesIn(read.value.parts, []) } };
+  return { ok: true, value: { ...filled.value.content(), named: namesIn(read.value.parts, []) } };
 }
 
 /** For a template that was read once, and is filled for many members. */
@@ -74,7 +75,7 @@ export function fillTemplate(
   return attempt(template.source, () => {
     const writer = new Writer(template, values, masked);
     writer.write(template.parts, null);
-    return writer.filled();
+    return writer;
   });
 }
 
@@ -107,14 +108,14 @@ interface Item extends Found {
   fields?: ReadonlyMap<string, Json> | null;
 }
 
-class Writer {
+class Writer implements Filled {
   readonly #conditions: ReadonlySet<Section>;
   readonly #values: AppValues;
   readonly #masked: readonly string[];
   readonly #withLineEnds: (text: string) => string;
   readonly #parts: (string | Uint8Array)[] = [];
   readonly #used = new Set<string>();
-  readonly #falseSections = new Map<Section, string>();
+  readonly falseSections = new Map<Section, string>();
   #characters = 0;
   #work = 0;
 
@@ -125,9 +126,9 @@ class Writer {
     this.#values = values;
   }
 
-  filled(): Filled {
+  content(): Omit<Rendered, 'named'> {
     const text = this.#parts.filter((part) => typeof part === 'string').join('');
-    const filled = { text, used: [...this.#used], falseSections: this.#falseSections };
+    const filled = { text, used: [...this.#used] };
     const decoded = this.#parts.filter((part) => typeof part !== 'string');
     if (decoded.length === 0) return filled;
     // Editors and YAML end a template with a line break, which would damage a binary file.
@@ -155,7 +156,7 @@ class Writer {
     // A record keeps `no`, `False` and `0` as they were typed.
     const isFalse = isOfScalarField && this.#conditions.has(section) ? falseFlag.test(text) : value === false;
     const holds = section.isFlag ? trueFlag.test(text) : !isFalse && text !== '';
-    if (holds && !section.isFlag && falseFlag.test(text)) this.#falseSections.set(section, param);
+    if (holds && !section.isFlag && falseFlag.test(text)) this.falseSections.set(section, param);
     if (holds === section.isInverted) return;
     // In `{{#.admin}}{{.name}}{{/.admin}}` the field is a condition, and `.name` is still that of the record.
     if (itemReads.size === 0 || (isOfScalarField && !itemReads.has('item'))) {
