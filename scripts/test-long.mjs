@@ -5,7 +5,9 @@
  * and after changes to storing or spreading payloads. It continues after a failed step. `npm run test:long -- kills`
  * runs the steps with that word in their title, and `--tenth` runs a tenth of each step's seeds and rounds.
  */
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { globSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -81,7 +83,7 @@ const steps = [
   {
     title: 'releases, undos, repairs and kills of a carried directory',
     script: vitest,
-    options: ['run', 'test/apps/carried-directories'],
+    options: ['run', 'test/deploy/apps/carried-directories'],
     env: { DIRECTORY_RUNS: share(300), DIRECTORY_SEED: newSeed() },
   },
   {
@@ -93,7 +95,14 @@ const steps = [
   {
     title: 'leaks after a thousand links, connections and commands',
     script: vitest,
-    options: ['run', 'test/actors/leaks', 'test/transport/limits', 'test/apps/hook-runner', '-t', 'leave'],
+    options: [
+      'run',
+      'test/actors/leaks',
+      'test/transport/limits',
+      'test/deploy/apps/hook-runner',
+      '-t',
+      'leave',
+    ],
     env: { LEAK_ROUNDS: share(1_000) },
   },
   {
@@ -158,6 +167,10 @@ const steps = [
     options: ['--scenario', scenario, '--seeds', share(seeds)],
   })),
 ];
+
+// Vitest passes over a path that matches nothing, as long as another one matches.
+for (const path of steps.flatMap(({ options }) => options).filter((one) => one.startsWith('test/')))
+  assert.ok(globSync(`${path}*`, { cwd: root }).length > 0, `no test is at ${path}`);
 
 const [word = ''] = positionals;
 const chosen = steps.filter(({ title }) => title.includes(word));
