@@ -87,6 +87,7 @@ const besideRelease = [
   'convergence',
   'lossy',
   'watch',
+  'field',
   'files',
   'lines',
   'traffic',
