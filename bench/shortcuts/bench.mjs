@@ -1,6 +1,6 @@
 /** Measures code that is written for speed beside its plain form. A shortcut that saves less than a tenth should be deleted. */
 import { hash } from 'node:crypto';
-import { fileOf, released } from '../lib/builds.mjs';
+import { fileOf } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { median } from '../lib/statistics.mjs';
 
@@ -27,13 +27,6 @@ const cases = {
     const book = Object.fromEntries(members.map((member) => [member.fp, member]));
     const [row] = members;
     return { plain: () => ({ ...book, [row.fp]: row }), shortcut: () => recordWith(book, [[row.fp, row]]) };
-  },
-  'add progress to each listed member with `Object.assign`, instead of a spread': (members) => {
-    const progress = { last_seq: 7, state: 'off', since: null, text: 'off', lost: null, program: released };
-    return {
-      plain: () => members.map((row) => ({ ...row, ...progress })),
-      shortcut: () => members.map((row) => Object.assign({}, row, progress)),
-    };
   },
 };
 

@@ -83,7 +83,6 @@ async function withProgress<Row extends { readonly fingerprint: string }>(
     const { state, since, text, seq: last_seq, lost, program, machine, features } = status;
     const run = showsMachine && features?.includes('allow-run') && { allows_run: true };
     const progress: Record<keyof MemberProgress, unknown> = { last_seq, state, since, text, lost, program };
-    // A spread of both takes several times as long, which blocks a leader of 2,000 members.
-    return Object.assign({}, row, progress, machine && showsMachine && { machine }, run);
+    return { ...row, ...progress, ...(machine && showsMachine && { machine }), ...run };
   });
 }
