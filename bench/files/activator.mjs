@@ -14,8 +14,8 @@ server.bind(os.environ['SEEDLING_HELPER']); server.listen(); os.dup2(server.file
 print('listening', flush=True)
 while select.select([3], [], []): subprocess.run(sys.argv[1:], pass_fds=[3], check=True)`;
 
-export async function startActivator(env) {
-  const program = fileURLToPath(fileOf('grove', 'src/helper/seedling-helper.js'));
+export async function startActivator(env, build = 'grove') {
+  const program = fileURLToPath(fileOf(build, 'src/helper/seedling-helper.js'));
   const activator = spawn('python3', ['-c', activation, process.execPath, helperThreadFlag, program], {
     env: {
       ...env,

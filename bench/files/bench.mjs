@@ -138,6 +138,11 @@ const rowsOf = {
     ]),
   dump: besideSsh({ atLeast: 0.8 }),
   'clean-dump': besideSsh(),
+  'idle-site': (figures) => [
+    ...bothBuilds(figures, 'processor time (ms)', ({ processorMs }) => processorMs, noWorse),
+    ...bothBuilds(figures, 'mean resident memory (MiB)', ({ meanMiB }) => meanMiB, noWorse),
+    ...bothBuilds(figures, 'most resident memory in a release (MiB)', ({ releaseMiB }) => releaseMiB),
+  ],
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [
     row("the transport's stream (MB/s)", streamRate),
     row('the fetch (MB/s)', fetchRate),
