@@ -288,7 +288,7 @@ describe('a reader of events that does not read', () => {
       display: name.padEnd(256, 'x'),
       session: 'x'.repeat(256),
     };
-    const params = { set: [{ name: 'abc', kind: 'password', value: 'x' }] };
+    const params = { set: [{ name: 'abc', kind: 'email', value: 'x' }] };
     const body = Buffer.from(JSON.stringify({ method: '/grove/params/apply', actor, params }));
     const own = await connect();
     let left = count;
