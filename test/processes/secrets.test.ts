@@ -156,9 +156,7 @@ describe('a secret of the grove', () => {
       const { exitCode, stdout } = await first.ctl('grove', 'found-again');
       expect([exitCode, stdout]).toEqual([
         0,
-        expect.stringContaining(
-          'seedling-ctl grove param set root-key --kind password --file FILE --for leader',
-        ),
+        expect.stringContaining('seedling-ctl set root-key --kind password --file FILE --for leader'),
       ]);
       // The recent versions above it name every secret that was set.
       expect(stdout.split('the new grove lacks these secrets')[1]).not.toMatch(/smtp-password|db-token/);
