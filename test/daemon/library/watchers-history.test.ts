@@ -62,7 +62,9 @@ class History {
 
   async set(level = this.#pick(['', ...groups, this.#pick(this.#members).label])): Promise<void> {
     const values = this.#someValues(this.#random.sample(names, this.#random.between(1, 3)));
-    await this.#ask('/grove/params/apply', { set: entriesOf(values, level), accept: ['holding'] });
+    // After a hand-over, the leader may be unable to compare a secret with that of an aborted trial.
+    const accept = ['holding', 'taken-back'];
+    await this.#ask('/grove/params/apply', { set: entriesOf(values, level), accept });
     this.#change(level, values);
   }
 
