@@ -56,7 +56,7 @@ describe.runIf(canMount)('the leader of 15 members over two hops', () => {
       /^far-1: (lost after version \d+, )?off since \d\d:\d\d/m,
       // Its reserve made room for the version.
       /^far-2: has the new version, but its disk is full, since \d\d:\d\d\./m,
-      /^far-3: sign failed (once|\d+ times), on_change exited with \d+, since \d\d:\d\d\./m,
+      /^sign failed on far-3\n {2}cause {2}on_change exited with \d+/m,
       /^far-4: revoked since \d\d:\d\d\./m,
       /^laptop: invited, has not joined, since /m,
     ];
