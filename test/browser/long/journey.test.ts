@@ -192,7 +192,7 @@ class Operator {
     await this.#hands.press(
       this.#page.locator(`[data-version="${seq}"]`).getByRole('button', { name: /^Revert to here/ }),
     );
-    await this.confirm('Undo');
+    await this.confirm('Revert');
   }
 
   async #open(view: string): Promise<void> {
