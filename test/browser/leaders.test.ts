@@ -7,6 +7,7 @@ import type { Json } from '../../src/protocol/types.ts';
 import { isLongRun } from '../long-run.ts';
 import type { Daemon } from '../processes/support.ts';
 import { unusedPort } from '../unused-port.ts';
+import { seriousFindings } from './axe.ts';
 import { goTo } from './browser.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
@@ -118,6 +119,7 @@ describe('the page of a grove whose leader changes', () => {
     await press(page, 'Invite');
     await page.getByLabel('Invite', { exact: true }).waitFor();
     await page.keyboard.press('Escape');
+    expect(await seriousFindings(page)).toEqual([]);
     await page.getByRole('status').getByRole('button', { name: 'Revoke its key…' }).click();
     const dialog = page.getByRole('dialog', { name: /^Revoke / });
     await dialog.getByRole('checkbox', { name: 'Its machine is destroyed' }).check();
