@@ -1,3 +1,3 @@
 /** The last release, which tests and benchmarks compare with. */
-export const released = '0.15.0';
-export const releasedCommit = 'a03606e4';
+export const released = '0.16.0';
+export const releasedCommit = '339ceffb';

@@ -52,7 +52,7 @@ import { tryWindows } from './package-tests/windows.mjs';
 
 const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--debian 13] [PART...]
   --packages DIR   try these packages, and build none
-  --released FILE  upgrade from this package of 0.15.0 (default: one that is made from test/released)
+  --released FILE  upgrade from this package of 0.16.0 (default: one that is made from test/released)
   --debian 13      the release of the machines: 12 (default) or 13
   lint             lintian has no errors
   install          every command of docs/install.md, the unit, the sandbox, and the upgrade from the last release
@@ -71,7 +71,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   apt              packages that break, are undone and repaired; a vendor's repository, and debconf
   files            carried files behind NAT: a bad program, a power cut, a full disk, a healing, a restore and a takeover
   real             software from Debian and npm through releases, migrations and undos, and every command of docs/deploying.md
-  upgrade          upgrades from 0.15.0 and from this build with a carried package, and one that goes back
+  upgrade          upgrades from 0.16.0 and from this build with a carried package, and one that goes back
   web              the recipes web-service, web-site and https: the next six parts
   web-releases     good and bad releases under load, migrations and power cuts
   web-https        two apps by name under load, with a worker and a timer, through releases and certificates

@@ -31,6 +31,7 @@ it.each([
   '0.13.0',
   '0.14.0',
   '0.15.0',
+  '0.16.0',
 ] as const)(
   'the recipes of %s pass `check`, and keep their signed text, their meaning and their digest',
   async (release) => {

@@ -18,7 +18,7 @@
  * the secret to `www/web.conf`, and a line to `www/runs` at each run. From 0.1.0 on there is an encrypted backup of the leader.
  * The grove of 0.14.0 has also reverted a group's value, and resumed `shop` from the leader, which repaired a hand edit. Beside it lies the
  * directory `till` of a program, whose config has accepted the `port` 80 and a secret, and then refused the `port` eighty.
- * In the grove of 0.15.0, `web` comes after `shop`. The third release of `shop` was rolled back, and a `price` of 40 from a file was undone.
+ * In the groves of 0.15.0 and 0.16.0, `web` comes after `shop`. The third release of `shop` was rolled back, and a `price` of 40 from a file was undone.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -202,6 +202,7 @@ it.each([
 );
 
 const groves = [
+  { release: '0.16.0', format: '34-taken-back', hasTrial: true },
   { release: '0.15.0', format: '34-order', hasTrial: true },
   { release: '0.14.0', format: '34-config', hasTrial: true },
   { release: '0.13.0', format: '34-grove', hasTrial: true },
@@ -273,7 +274,7 @@ it.each(groves.slice(0, -1))('an encrypted backup of $release is restored', asyn
 });
 
 // g[verify healing.record]
-it.each(variations<(typeof groves)[number]>(groves[3], groves[0], groves[1], groves[2], ...groves.slice(4)))(
+it.each(variations<(typeof groves)[number]>(groves[4], ...groves.slice(0, 4), ...groves.slice(5)))(
   'a member of $release has its record after the first start, and then heals',
   async ({ format }) => {
     const place = placeWith(format);
