@@ -76,6 +76,7 @@ export const long = {
     documentBytes: 16,
     settleMs: 1_000,
     loopback: { rounds: 4, warmUps: 20, publishes: 80, gapMs: 50 },
+    crowd: { programs: 2, replicas: 200, rounds: 2, warmUps: 40, publishes: 200, gapMs: 50 },
     line: { rounds: 3, warmUps: 5, publishes: 100, gapMs: 50, link: { delayMs: 150, lossPercent: 3 } },
   },
   lines: {
@@ -229,6 +230,7 @@ export const quick = {
   watch: {
     ...long.watch,
     loopback: { ...long.watch.loopback, rounds: 1, warmUps: 5, publishes: 20 },
+    crowd: { ...long.watch.crowd, rounds: 1, warmUps: 10, publishes: 40 },
     line: { ...long.watch.line, publishes: 10 },
   },
   lines: { ...long.lines, windowMs: 90_000, seldomMs: 20_000, joins: 1, arrivalLimitMs: 120_000 },

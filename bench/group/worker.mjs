@@ -21,6 +21,7 @@ const report = serve(
     started: () => started,
     found: ({ infos }) => node(0).found(infos),
     join: ({ index, ticket }) => node(index).join(ticket),
+    serverPid: ({ index }) => node(index).serverPid(),
     idleCost: ({ forMs }) => idleCost(forMs),
     async linkCounts() {
       return Promise.all([...nodes.values()].map(({ linkCount }) => linkCount()));

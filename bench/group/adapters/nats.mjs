@@ -12,7 +12,7 @@ export function createNode({ index, directory, settings }) {
   let handler = () => {};
   let connection;
   let bucket;
-  let stopServer;
+  let server;
 
   async function open(host) {
     connection = await connect({ servers: `${host}:${port}` });
@@ -26,7 +26,7 @@ export function createNode({ index, directory, settings }) {
   return {
     async start() {
       const args = ['--jetstream', '--store_dir', directory, '--port', `${port}`];
-      if (index === 0) stopServer = await startServer('nats-server', args, 'Server is ready');
+      if (index === 0) server = await startServer('nats-server', args, 'Server is ready');
       return {};
     },
     async found(infos) {
@@ -44,7 +44,7 @@ export function createNode({ index, directory, settings }) {
     },
     async stop() {
       await connection?.close();
-      await stopServer?.();
+      await server?.stop();
     },
   };
 }

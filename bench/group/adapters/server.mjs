@@ -1,8 +1,8 @@
-/** Another system's server beside the program that uses it. */
+/** A server beside the program that uses it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 
-/** Resolves with a function that stops the server, once it has logged `readyLine`. The server never outlives this process. */
+/** Resolves with `{ pid, log, stop }` once the server has logged `readyLine`. The server never outlives this process. */
 export function startServer(command, args, readyLine) {
   const server = spawn('setpriv', ['--pdeathsig', 'KILL', command, ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
@@ -16,7 +16,7 @@ export function startServer(command, args, readyLine) {
     let log = '';
     server.stderr.on('data', (text) => {
       log = (log + text).slice(-100_000);
-      if (log.includes(readyLine)) resolve(stop);
+      if (log.includes(readyLine)) resolve({ pid: server.pid, log: () => log, stop });
     });
     ended.then(() => reject(new Error(`${command} has ended: ${log.trim().split('\n').at(-1)}`)), reject);
   });
