@@ -14,7 +14,7 @@ export type Found<Known extends Named> =
   | { readonly ok: false; readonly isUnclear: boolean; readonly problem: string };
 
 /** Fewer digits would match a fingerprint by chance. */
-const prefixDigitsMin = 4;
+export const prefixDigitsMin = 4;
 /** Candidates that a refusal names. */
 const candidatesMax = 4;
 

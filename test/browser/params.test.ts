@@ -105,6 +105,37 @@ describe('the params', () => {
     await expect.poll(() => later.locator('.trial-members .chip').allTextContents()).toEqual(['no evidence']);
   });
 
+  it('are not tried on every member when a wave is the number of a site', async ({ place, browser }) => {
+    const [leader] = await growGrove(place, ['office', 'pilot', '1041', '1042']);
+    await leader.ask('grove', 'param', 'set', 'price', '100', '--wait');
+    const page = await browser.open(leader, { view: 'params' });
+    await button(page, 'Change price').click();
+    await page.getByLabel('Value', { exact: true }).fill('200');
+    await page.getByLabel('Try first on…').check();
+    await page.getByLabel('Members or groups that I choose').check();
+    await page.getByLabel('pilot', { exact: true }).check();
+    await page.getByLabel('Then in waves').fill('1042, 100%');
+    await page.getByText('write name:1042 for that member').waitFor();
+    expect(await button(page, 'Start the trial').isDisabled()).toBe(true);
+    await page.getByLabel('Then in waves').fill('name:1042, count:3');
+    await button(page, 'Start the trial').click();
+
+    await button(page, 'Widen…').click();
+    await page.getByLabel('Wave', { exact: true }).fill('1041');
+    await page.getByText('write name:1041 for that member').waitFor();
+    expect(await button(page, 'Widen').isDisabled()).toBe(true);
+    await page.getByLabel('Wave', { exact: true }).fill('name:1041');
+    await button(page, 'Widen').click();
+    await expect
+      .poll(() => wordsOf(page.locator('.trial-waves li')))
+      .toEqual([
+        'Wave 1 first members 1 in all',
+        'Wave 2 1041 2 in all',
+        'Wave 3 1042 not begun',
+        'Wave 4 3 more not begun',
+      ]);
+  });
+
   it('are exported, and a file is applied only on top of the version of its preview', async ({
     place,
     browser,
