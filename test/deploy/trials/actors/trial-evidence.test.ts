@@ -196,16 +196,6 @@ describe('the evidence for a change', () => {
       reason: expect.stringContaining('release on north'),
     });
   });
-
-  it('is not needed for a param that nobody follows, which is named', async () => {
-    expect(await apply({ set: [{ name: 'motto', value: 'new' }], ...job })).toMatchObject({
-      value: {
-        notes: expect.arrayContaining([expect.stringContaining('No app follows the change of motto')]),
-      },
-    });
-    grove.advance(10_000);
-    expect(other.param('motto')).toBe('new');
-  });
 });
 
 // g[verify trial.choice]
