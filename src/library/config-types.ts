@@ -80,5 +80,21 @@ export type NodeConfig = <Schemas extends ConfigSchemas>(
   options?: ConfigOptions,
 ) => Promise<Config<ConfigValues<Schemas>>>;
 
+/** A key such as `flag-*` stands for every name that matches it, and any of those may have no value. */
+export type FollowedValues<Schemas extends ConfigSchemas> = Schemas extends ValueSchema
+  ? ConfigValues<Schemas>
+  : {
+      readonly [Key in keyof Schemas as Key extends `${infer Start}*` ? `${Start}${string}` : Key]:
+        | TypesOf<Schemas[Key]>['output']
+        | (Key extends `${string}*` ? undefined : never);
+    };
+
+/** The `config` of `grove-node/follow`. It is that of an embedded node, and also takes patterns. */
+export type FollowConfig = <Schemas extends ConfigSchemas>(
+  schemas: Schemas & ReadingText<Schemas>,
+  apply?: (values: FollowedValues<Schemas>, call: { readonly signal: AbortSignal }) => unknown,
+  options?: ConfigOptions,
+) => Promise<Config<FollowedValues<Schemas>>>;
+
 export type Typed = { readonly [name: string]: unknown };
 export type Apply = (values: Typed, call: { readonly signal: AbortSignal }) => unknown;
