@@ -71,6 +71,51 @@ async function upload(
   return bytes;
 }
 
+// g[verify transfer.upload-pieces]
+describe('the unfinished objects of uploads', () => {
+  /** Begins an upload of `count` files. Each function of the result sends one half of a file. */
+  function begin(name: string, count: number, size = 100) {
+    const files = Array.from({ length: count }, (_, index) => [index, noise(`${name} ${index}`, size)]);
+    const { ref, objects } = madeSource(Object.fromEntries(files));
+    const [manifest, ...contents] = objects as [Uint8Array, ...Uint8Array[]];
+    const { sources, uploads } = node.own.system;
+    sources.beginUpload(ref);
+    sources.put(ref.sha256, manifest);
+    const halves = (offset: number) => () =>
+      Array.fromAsync(contents, async (content) => {
+        const bytes = content.subarray(offset, offset + size / 2);
+        const put = await uploads.put(ref, { sha256: refOf(content).sha256, offset, bytes });
+        return put.ok ? 'taken' : put.reason.code;
+      });
+    return { sendStarts: halves(0), sendEnds: halves(size / 2), isWhole: () => uploads.holds(ref) };
+  }
+
+  it('are all kept while ten uploads run at once', async () => {
+    const all = Array.from({ length: 10 }, (_, index) => begin(`upload ${index}`, 4));
+    for (const { sendStarts } of all) await sendStarts();
+    for (const { sendEnds, isWhole } of all) {
+      await sendEnds();
+      expect(isWhole()).toBe(true);
+    }
+  });
+
+  it('are bounded for each upload, and a piece whose start is gone is refused', async () => {
+    const [modest, greedy] = [begin('modest', 1), begin('greedy', 17)];
+    await modest.sendStarts();
+    await greedy.sendStarts();
+    expect(await greedy.sendEnds()).toEqual(['server_busy', ...Array(16).fill('taken')]);
+    await modest.sendEnds();
+    expect([modest.isWhole(), greedy.isWhole()]).toEqual([true, false]);
+  });
+
+  it('take at most 64 MiB in all', async () => {
+    const oldest = begin('oldest', 1);
+    await oldest.sendStarts();
+    for (let index = 0; index < 16; index += 1) await begin(`upload ${index}`, 16, 262_144).sendStarts();
+    expect(await oldest.sendEnds()).toEqual(['server_busy']);
+  });
+});
+
 describe('an upload', () => {
   it('is compressed, and the next upload is a delta, also of a renamed source', async () => {
     expect(await upload({ script })).toBeLessThan(110_000);

@@ -18,17 +18,9 @@ import { type ObjectRef, sumOfSizes } from '../rules/manifest.ts';
 import { unpackObject } from '../rules/packed-object.ts';
 import { missingRoom } from './block-room.ts';
 import type { Holding } from './holding.ts';
+import { UnfinishedObjects } from './unfinished-objects.ts';
 
 type UploadNeeds = Needs<'sources' | 'earlierSources', 'blocks' | 'store' | 'compressor'>;
-
-interface UnfinishedObject {
-  /** Of the packed form. Undefined: the object arrives plain. */
-  readonly tag: number | undefined;
-  /** Undefined unless it is a batch. */
-  readonly parts: number | undefined;
-  readonly bytes: Uint8Array;
-  filledBytes: number;
-}
 
 /** By hash, how far an upload has secured each object. */
 type Secured = Map<string, 'verified' | 'flushed'>;
@@ -37,14 +29,17 @@ type Secured = Map<string, 'verified' | 'flushed'>;
 const pageObjectsMax = 512;
 /** Links and timers run after so many objects were hashed, during their flush. */
 const turnObjectsMax = 16;
-const unfinishedMax = 16;
 /** Links may still be opening, and a fetch begins a new round with each. */
 const noHolderMs = 5_000;
 const done = { ok: true, value: null } as const;
+/** After this code, the command line of every release asks what is lacking, and goes on from there. */
+const startGone = refuse(
+  'server_busy',
+  'the leader no longer has the start of this piece: ask what it lacks, and send that',
+);
 
 export class Uploads implements SourceUploads {
-  /** By `keyOf`, the least recently continued first. */
-  readonly #unfinished = new Map<string, UnfinishedObject>();
+  readonly #unfinished = new UnfinishedObjects();
   /** Lasts from an upload's first round to its last. So an upload verifies each object once, and the next upload finds new damage. */
   readonly #secured = new WeakMap<Holding, Secured>();
   readonly #needs: UploadNeeds;
@@ -85,15 +80,19 @@ export class Uploads implements SourceUploads {
     const lacking = await this.#secure(holding, page, secured);
     if (!lacking.ok) return lacking;
     const next = following === undefined ? null : holding.objects.indexOf(following);
-    if (next === null && holding.isWhole) this.#secured.delete(holding);
+    if (next === null && holding.isWhole) {
+      this.#secured.delete(holding);
+      this.#unfinished.dropSource(source.sha256);
+    }
     return { ok: true, value: { lacking: lacking.value, next } };
   }
 
-  // g[impl transfer.upload-batches]
+  // g[impl transfer.upload-batches] g[impl transfer.upload-pieces]
   async put(source: ObjectRef, piece: UploadPiece, pause = async () => {}): Promise<Result<null, Refusal>> {
     const { sha256, offset, bytes, packed, parts } = piece;
     const holding = this.#needs.sources.resumeUpload(source);
-    if (!holding?.lacks(sha256)) return done;
+    if (holding === undefined) return startGone;
+    if (!holding.lacks(sha256)) return done;
     const index = holding.indexOf(sha256);
     const objects = parts
       ? namedBatch(holding.objects, index, parts)
@@ -104,24 +103,20 @@ export class Uploads implements SourceUploads {
     const [length, tag] = [packed?.size ?? size, packed?.tag];
     if (length > size)
       return refuse('invalid_request', `the packed form of ${sha256} is longer than the object`);
-    const key = keyOf(holding, sha256, parts !== undefined);
-    const begun = this.#unfinished.get(key);
-    const object =
-      begun?.bytes.length === length && begun.tag === tag && begun.parts === parts
-        ? begun
-        : { tag, parts, bytes: new Uint8Array(length), filledBytes: 0 };
-    if (offset + bytes.length > object.bytes.length)
+    if (offset + bytes.length > length)
       return refuse('invalid_request', `a piece goes beyond the end of ${sha256}`);
-    if (offset > object.filledBytes) return done;
+    const form = { sha256, length, tag, parts };
+    const begun = this.#unfinished.find(source.sha256, form);
+    if (offset > (begun?.filledBytes ?? 0)) return startGone;
+    const object = begun ?? { ...form, bytes: new Uint8Array(length), filledBytes: 0 };
     object.bytes.set(bytes, offset);
     object.filledBytes = Math.max(object.filledBytes, offset + bytes.length);
-    this.#unfinished.delete(key);
-    if (object.filledBytes === length)
-      return this.#store(holding, objects, { ...piece, bytes: object.bytes }, pause);
-    for (const oldest of this.#unfinished.keys())
-      if (this.#unfinished.size >= unfinishedMax) this.#unfinished.delete(oldest);
-    this.#unfinished.set(key, object);
-    return done;
+    if (object.filledBytes < length) {
+      this.#unfinished.keep(source.sha256, object);
+      return done;
+    }
+    this.#unfinished.drop(object);
+    return this.#store(holding, objects, { ...piece, bytes: object.bytes }, pause);
   }
 
   fetch(source: ObjectRef): FetchOutcome {
@@ -160,8 +155,8 @@ export class Uploads implements SourceUploads {
   }
 
   #withProgress(holding: Holding, object: ObjectRef): LackingObject {
-    const begun = (isBatch: boolean) => this.#unfinished.get(keyOf(holding, object.sha256, isBatch));
-    const { tag, parts, filledBytes: offset = 0 } = begun(false) ?? begun(true) ?? {};
+    const begun = this.#unfinished.formsOf(holding.source.sha256, object.sha256).at(-1);
+    const { tag, parts, filledBytes: offset = 0 } = begun ?? {};
     if (parts !== undefined) return { ...object, offset: 0, batch: { parts, tag, offset } };
     return tag === undefined ? { ...object, offset } : { ...object, offset: 0, packed: { tag, offset } };
   }
@@ -201,9 +196,4 @@ export class Uploads implements SourceUploads {
     const problem = objects.length === 0 ? null : await this.#needs.ports.blocks.flush(objects);
     return problem === null ? done : refuse('requirements_invalid', problem);
   }
-}
-
-/** A batch's key includes the source, because in another source different objects may follow the same first object. */
-function keyOf({ source }: Holding, sha256: string, isBatch: boolean): string {
-  return isBatch ? `${source.sha256} ${sha256}` : sha256;
 }

@@ -48,8 +48,8 @@ export interface SourceUploads {
    */
   begin(source: ObjectRef, from: number, isLaterRound?: boolean): Promise<Result<UploadPage, Refusal>>;
   /**
-   * Ignores a piece that leaves a gap, whose object the source does not lack, or whose base is absent: `begin` says what is still needed.
-   * Waits for `pause` between the steps that store a batch.
+   * Refuses a piece that leaves a gap. Ignores one whose object the source does not lack, or whose base is absent. In each case `begin`
+   * says what is still needed. Waits for `pause` between the steps that store a batch.
    */
   put(source: ObjectRef, piece: UploadPiece, pause?: () => Promise<void>): Promise<Result<null, Refusal>>;
   /** Begins to fetch a source from peers, or says how its fetch stands. A call after `failed` begins anew. */
