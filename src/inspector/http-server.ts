@@ -1,6 +1,6 @@
 /** The inspector's HTTP or HTTPS server, with WebSockets. */
 
-import { createServer, type RequestListener, type Server } from 'node:http';
+import type { RequestListener, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock } from '../ports/index.ts';
 import { createAccess } from './access.ts';
@@ -36,7 +36,7 @@ export async function answer(parts: AnswerParts): Promise<Answering> {
   const tls = certificate !== null;
   const access = createAccess({ token, fingerprint, tls, hosts, now: () => clock.now() });
   const handle = createRoutes({ ...parts, access, assets: createAssets(findPage()) });
-  const server = await createHttpServer(certificate, handle);
+  const server = createHttpServer(certificate, handle);
   const { broadcaster = null, remote } = subject;
   const feeds = serveFeeds({ broadcaster, remote, clock, access });
   server.on('upgrade', feeds.upgrade);
@@ -45,7 +45,7 @@ export async function answer(parts: AnswerParts): Promise<Answering> {
 
 /** Answers Prometheus and health checks, without the page. */
 export async function answerMetrics(metrics: Metrics, log: InspectorLog): Promise<Answering> {
-  return answering(await createHttpServer(null, monitoringRoutes(metrics, log)));
+  return answering(createHttpServer(null, monitoringRoutes(metrics, log)));
 }
 
 function answering(server: Server, closing?: () => void): Answering {
@@ -69,14 +69,14 @@ const limits = {
   connectionsCheckingInterval: 10_000,
 };
 
-async function createHttpServer(certificate: Certificate | null, handle: RequestListener): Promise<Server> {
+function createHttpServer(certificate: Certificate | null, handle: RequestListener): Server {
+  // An `import` of these modules would also load the library behind `fetch`, which takes 2.5 MiB.
   const server =
     certificate === null
-      ? createServer(limits, handle)
-      : (await import('node:https')).createServer(
-          { ...limits, ...certificate, minVersion: 'TLSv1.2' },
-          handle,
-        );
+      ? process.getBuiltinModule('node:http').createServer(limits, handle)
+      : process
+          .getBuiltinModule('node:https')
+          .createServer({ ...limits, ...certificate, minVersion: 'TLSv1.2' }, handle);
   server.maxHeadersCount = 64;
   server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
     // Browsers open connections ahead: what is said on one that was never used, they take for the answer to their next request.

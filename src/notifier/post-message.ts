@@ -17,9 +17,12 @@ export const postMessage: PostMessage = async (url, text, signal) => {
 };
 
 /** Node's `request` follows no redirect, and unlike `fetch` it takes a look-up of our own. */
-async function statusOf(url: URL, body: string, signal: AbortSignal): Promise<number> {
-  // Loaded at first use, because most nodes never send a message.
-  const { request } = url.protocol === 'https:' ? await import('node:https') : await import('node:http');
+function statusOf(url: URL, body: string, signal: AbortSignal): Promise<number> {
+  // Loaded at first use, because most nodes never send a message. An `import` would also load the library behind `fetch`.
+  const { request } =
+    url.protocol === 'https:'
+      ? process.getBuiltinModule('node:https')
+      : process.getBuiltinModule('node:http');
   const headers = { 'content-type': 'application/json', 'user-agent': 'grove' };
   const auth = url.username + url.password === '' ? null : decodePercent(`${url.username}:${url.password}`);
   // Node would decode these itself, and throw at a bare `%`.

@@ -41,6 +41,7 @@ const owners: { readonly [prefix: string]: readonly Kind[] } = {
   // It hands the environment on to a child process, and reads nothing from it.
   'src/files/name-look-up.ts': ['environment'],
   'src/files/process-clock.ts': ['clock', 'timers'],
+  'src/heap/': ['timers'],
   'src/transport/': ['clock', 'timers'],
   'src/operator/': ['clock', 'timers'],
   // Runs in a command or a program, and never among the actors.

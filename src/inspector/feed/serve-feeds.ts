@@ -1,5 +1,5 @@
 /** Accepts WebSockets: checks the session, limits their number and their requests, and closes dead connections. */
-import { type IncomingMessage, STATUS_CODES } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Clock } from '../../ports/index.ts';
@@ -118,6 +118,7 @@ function judgeUpgrade(
 }
 
 function refuseUpgrade(socket: Duplex, status: number): void {
+  const { STATUS_CODES } = process.getBuiltinModule('node:http');
   socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`);
 }
 

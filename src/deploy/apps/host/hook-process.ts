@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
+import { postponeCollection } from '../../../heap/index.ts';
 import type { Clock } from '../../../ports/index.ts';
 import type { HookEnd, HookHandler, HookRun } from '../../ports.ts';
 import { hookDrainMs, hookKillGraceMs, hookOutputBytesMax } from '../rules/index.ts';
@@ -37,6 +38,7 @@ export class HookProcess {
   readonly #options: HookProcessOptions;
   readonly #output = new HookOutput(hookOutputBytesMax);
   readonly #timers = new Set<unknown>();
+  readonly #allowCollection = postponeCollection();
   /** Null once nobody listens any more. */
   #handler: HookHandler | null;
   #child: ChildProcess | null = null;
@@ -218,6 +220,7 @@ export class HookProcess {
 
   #release(): HookHandler | null {
     this.#isOver = true;
+    this.#allowCollection();
     this.#clearTimers();
     const handler = this.#handler;
     this.#handler = null;
