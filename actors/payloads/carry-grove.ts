@@ -1,4 +1,4 @@
-/** Carries members, groups, values and the secrets that this node can open from a grove without a leader into a new grove. */
+/** Carries members, groups, values, the file record and the secrets that this node can open from a grove without a leader into a new grove. */
 import type { Found } from '../../machines/events.ts';
 import {
   capacityOf,
@@ -10,6 +10,7 @@ import {
 } from '../../src/protocol/index.ts';
 import type { Member, Payload, Refusal, Result } from '../../src/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
+import { fileRecordAt } from './file-notes.ts';
 import { inTurns } from './prepare-keys.ts';
 import { createSealer } from './secret-sealer.ts';
 
@@ -48,6 +49,7 @@ export function* carryWork(
     groups,
     values: ofLevels.values,
     capacityBytes: capacityOf(from),
+    record: fileRecordAt(ports.store, from),
   };
   const { limits } = work;
   const draft = draftPayload(

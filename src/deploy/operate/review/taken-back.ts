@@ -55,10 +55,10 @@ export async function takenBack(review: Review): Promise<Objections> {
   const said = [...groupedBy(changed, ({ seq }) => seq)].flatMap(([seq, some]) => {
     const found = Object.groupBy(some, (one) => (isNamed(one) ? 'other' : compared(one)));
     const [same, unknown] = [found.same, found.unknown].map((places) => places && describe(before, places));
+    const taker = seq === 0 ? 'the former grove' : `version ${seq}`;
     return [
-      same && `version ${seq} took back ${same}, and the file still has that change`,
-      unknown &&
-        `version ${seq} took back ${unknown}, which this leader cannot open to compare it with the file`,
+      same && `${taker} took back ${same}, and the file still has that change`,
+      unknown && `${taker} took back ${unknown}, which this leader cannot open to compare it with the file`,
     ];
   });
   return [
