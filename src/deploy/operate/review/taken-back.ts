@@ -7,6 +7,7 @@ import { fileRecordAt } from '../../../../actors/index.ts';
 import { wantedVersion } from '../../../operator/grove-view.ts';
 import { namedMember } from '../../../operator/settings/views.ts';
 import {
+  appLine,
   appOfParam,
   appValues,
   arrivingApps,
@@ -150,7 +151,7 @@ export function prunedDeploys({ node, before, after, edit }: Review): Objections
     const app = appOfParam(name) ?? name;
     const label = on !== undefined && isFingerprint(on) ? namedMember(before, on).label : undefined;
     const level = on === undefined ? '' : label === undefined ? `groups.${on}.` : `members.${label}.`;
-    const line = `\`${name}: {kind: app, file: ${app}.yaml}\` under \`${level}set\``;
+    const line = `\`${appLine(name)}\` under \`${level}set\``;
     return guarded('ended-app', { app, labels: label ?? on ?? 'all members', line });
   });
 }
