@@ -1,5 +1,6 @@
 /** The guards against harm that the leader can see in the preview of a change: an app that cannot run, a password in plain text. */
 
+import { refusePlainSecret } from '../../../operator/index.ts';
 import {
   accepts,
   allValues,
@@ -17,12 +18,13 @@ import {
   readableValues,
   readSignedApp,
   someOf,
+  trialsOf,
   usesApps,
   valueAt,
   withOnly,
 } from '../../../protocol/index.ts';
 import type { Member, Payload, Place, Value } from '../../../protocol/types.ts';
-import { isWordForNothing } from '../../../text/index.ts';
+import { isWordForNothing, standInProblem } from '../../../text/index.ts';
 import { followedBy } from '../../apps/index.ts';
 import { appSignersName, isJudgedByPattern } from '../../apps/rules/index.ts';
 import { isRequiredBy, signedParams } from '../fleet/empty-values.ts';
@@ -30,6 +32,30 @@ import { takersOf } from '../fleet/followers.ts';
 import { groveSigners } from '../fleet/grove-signers.ts';
 import { changedNamesOf, mayMoveApps, type Review, type Verdict } from './review.ts';
 import { afterReports, refuseSigner } from './untrusted-signer.ts';
+
+/** Secrets that are empty, ciphertext or a placeholder. A renamed group only takes its secrets along. */
+export function standInSecrets(review: Review): Objections {
+  const { edit, secretValues } = review;
+  const changed = changedNamesOf(review);
+  return (edit.renames ? [] : (edit.secrets ?? [])).map(({ name }, index) => {
+    const problem = changed.has(name) ? standInProblem(secretValues[index] ?? '') : null;
+    return problem === null ? null : guarded('stand-in', { name, problem }, { name });
+  });
+}
+
+/** Plain values that look like a password or a private key. */
+export function secretLooks(review: Review): Objections {
+  const { before, unmarked = [] } = review;
+  const changed = changedNamesOf(review);
+  const present = new Map<string, readonly string[]>();
+  const plainTexts = (name: string) =>
+    [...allValues(before), ...trialsOf(before).flatMap(({ set }) => set)].flatMap((one) =>
+      one.name === name && !isSealed(one) ? one.value : [],
+    );
+  return unmarked
+    .filter(({ name }) => changed.has(name))
+    .map((value) => refusePlainSecret(value, () => present.getOrInsertComputed(value.name, plainTexts)));
+}
 
 export function lostSecrets({ node, before, edit, secretValues }: Review): Objections {
   return (edit.secrets ?? []).map((place, index) => {

@@ -145,6 +145,44 @@ describe('a release that failed on trial', () => {
     expect(await apply({ set: [release('1.6')] })).toMatchObject({ ok: true });
   });
 
+  // g[verify trial.unreached]
+  describe('and has then passed a trial on an empty group', () => {
+    const joining = { groups: [{ name: 'empty', members: ['node-4'] }] };
+    const tryOnEmpty = async (options: object) => {
+      await apply({ groups: [{ name: 'empty', members: [] }] });
+      expect(await apply({ set: [{ ...bad, on: 'empty' }], ...options })).toMatchObject({ ok: true });
+      grove.advance(10_000);
+    };
+
+    it("stops the group's first member, until a person accepts that", async () => {
+      await tryOnEmpty(job);
+      expect(await apply(joining)).toMatchObject(needsForce('Unset release on empty'));
+      expect(await apply({ ...joining, accept: ['failed-value'] })).toMatchObject({
+        value: { notes: expect.arrayContaining([expect.stringContaining('failed in trial')]) },
+      });
+      expect(await apply({ set: [bad] })).toMatchObject({ ok: true });
+    });
+
+    it('stops a member that joins the group before the promotion', async () => {
+      await tryOnEmpty({ ...job, promote: false });
+      expect(await apply(joining)).toMatchObject(failed);
+    });
+  });
+
+  // g[verify trial.unreached]
+  it('does not stop a member of a group that has had it since before the failure', async () => {
+    await apply({
+      groups: [{ name: 'north', members: ['node-1'] }],
+      set: [release('fails confirm', 'north')],
+    });
+    await apply({ set: [release('fails confirm')], ...job });
+    grove.advance(60_000);
+    expect(await apply({ set: [release('fails confirm')] })).toMatchObject(failed);
+    expect(await apply({ groups: [{ name: 'north', members: ['node-1', 'node-4'] }] })).toMatchObject({
+      ok: true,
+    });
+  });
+
   // g[verify trial.own-value]
   it('does not go out untried as the own value of a member that is off', async () => {
     await other.stop();
