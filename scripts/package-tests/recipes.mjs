@@ -54,10 +54,24 @@ export function readRecipe(name) {
  */
 export function copyRecipe(machine, name) {
   const text = readRecipe(name);
-  machine.write(`${name}`, text);
+  machine.write(name, text);
+  if (name === 'backup.yaml') machine.write('backup.restic.sh', readRecipe('backup.restic.sh'));
   const commands = /^# On your computer:\n((?:# {3}.*\n)+)/m.exec(text)?.[1] ?? assert.fail(name);
   const onLeader = commands.replace(/^.* apps deploy .*\n/m, '').replaceAll(/^# +/gm, '');
   return { onLeader, onMember: `seedling-ctl apps apply ${name}` };
+}
+
+/**
+ * Kills all processes of a unit, and waits until it runs again. The wait is too short for the node's own look at the unit.
+ *
+ * @param {Machine} machine
+ * @param {string} unit
+ */
+export async function crash(machine, unit) {
+  const mainProcess = `systemctl is-active --quiet ${unit} && systemctl show -P MainPID ${unit}`;
+  const killed = await machine.run(mainProcess);
+  await machine.run(`systemctl kill --signal KILL ${unit}`);
+  await machine.shows(mainProcess, new RegExp(`^(?!${killed}$)[1-9]\\d*$`, 'm'), 60_000);
 }
 
 /**
@@ -105,7 +119,9 @@ export async function tryRecipes(site, image) {
   );
   await follow('chrony.yaml');
   await member.shows('chronyc -n sources', /^\^\* 192\.0\.2\.1 /m);
-  say('chrony takes its time from the server that the leader names');
+  await crash(member, 'chrony');
+  await member.shows('chronyc -n sources', /^\^\* 192\.0\.2\.1 /m);
+  say('chrony takes its time from the server that the leader names, also after a crash');
 
   await leader.run(
     `openssl req -x509 -newkey ed25519 -nodes -keyout site.key -out site.crt -subj /CN=clinic.example.org`,
@@ -121,6 +137,8 @@ WantedBy=multi-user.target\n`,
   await member.run('systemctl enable --now upstream-8080 upstream-8081');
   await follow('nginx.yaml');
   const site443 = `curl -sS --cacert site.crt --resolve clinic.example.org:443:${member.address} https://clinic.example.org/`;
+  assert.equal(await leader.run(site443), 'site 8080');
+  await crash(member, 'nginx');
   assert.equal(await leader.run(site443), 'site 8080');
   assert.equal(await member.run('stat --format=%a /etc/nginx/site.key'), '600');
   assert.match(await publish('site-upstream 127.0.0.1:8099', 4), /failed on clinic-3, and was undone/);
@@ -223,6 +241,7 @@ WantedBy=multi-user.target\n`,
   await publishKeys([ben, ana.slice(0, 40)], 4);
   assert.deepEqual([await login('ana'), await login('ben')], ['clinic-3', '']);
   await publishKeys([ben], 0);
+  await crash(member, 'ssh');
   assert.deepEqual([await login('ana'), await login('ben')], ['', 'clinic-3']);
   say('the keys in the signed text log in over SSH, and a list with a damaged key changes nothing');
 

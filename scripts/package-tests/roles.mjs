@@ -11,7 +11,7 @@ import { assign } from './units.mjs';
 
 /** @typedef {Awaited<ReturnType<typeof bootPair>>} Pair */
 
-export const rolesPackages = ['postgresql', 'restic', 'systemd-timesyncd', 'unattended-upgrades'];
+export const rolesPackages = ['postgresql', 'restic', 'jq', 'systemd-timesyncd', 'unattended-upgrades'];
 const patiently = '--wait --timeout 9m';
 
 /**
@@ -166,12 +166,12 @@ async function tryBackup(pair) {
   await give(pair, 'backup.yaml', patiently);
   await member.run('test -e /var/lib/nightly-backup/succeeded');
   const recipe = readRecipe('backup.yaml');
-  for (const [right, wrong] of Object.entries({ '--keep-daily': '--keep-dialy', ' /srv\n': ' /svr\n' })) {
+  for (const [right, wrong] of Object.entries({ ' /home': ' --exlude=/home', ' /srv\n': ' /svr\n' })) {
     await assert.rejects(
       assign(pair, 'backup', recipe.replace(right, wrong), patiently),
       /failed on clinic-3, and was undone/,
     );
-    await leader.shows('seedling-ctl apps fleet backup', new RegExp(wrong.trim()));
+    await leader.shows('seedling-ctl apps fleet backup', new RegExp(wrong.trim().replace(/=.*/, '')));
   }
   await assign(pair, 'backup', recipe, patiently);
   await member.shows('ls /var/lib/nightly-backup', /succeeded/, 300_000);
@@ -181,7 +181,8 @@ async function tryBackup(pair) {
     await publish('backup-password "not-the-0ne-Of-the-repository"', 4),
     /failed on clinic-3, and was undone/,
   );
-  assert.equal(await member.run('/usr/local/sbin/backup-restic dump latest /srv/notes'), 'precious');
+  const lastGood = '$(backup-restic list | tail -n 1 | cut -c -8)';
+  assert.equal(await member.run(`backup-restic dump ${lastGood} /srv/notes`), 'precious');
   await publish('backup-password --file password.txt', 0);
   await publish('backup-time 03:15', 0);
   assert.match(await member.run('systemctl show -P NextElapseUSecRealtime nightly-backup.timer'), / 03:/);
@@ -191,7 +192,7 @@ async function tryBackup(pair) {
   await member.run('! systemctl start nightly-backup');
   await leader.shows('seedling-ctl apps fleet backup', /unhealthy/, 300_000);
   await leader.run('mv /srv/away /srv/s3/backups/clinic-3; systemctl restart s3');
-  await member.run("cd /var/lib/nightly-backup; test ! -e succeeded; touch -d '61 minutes ago' begun ended");
+  await member.run("cd /var/lib/nightly-backup; test ! -e succeeded; touch -d '61 minutes ago' begun cause");
   await member.shows('ls /var/lib/nightly-backup', /succeeded/, 300_000);
   say('the leader sees a backup that has failed, which is tried again after an hour');
 }
