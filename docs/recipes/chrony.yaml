@@ -19,6 +19,10 @@ render:
   - target: /etc/chrony/sources.d/grove.sources
     template: |
       server {{server}} iburst
+  # Debian leaves a crashed chrony down.
+  - target: /etc/systemd/system/chrony.service.d/grove-chrony.conf
+    make_directory: true
+    template: "[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=on-failure\nRestartSec=2\n"
 on_change: [chronyc, reload, sources]
 confirm:
   # The third column is the source's name, and the sixth counts its answers.

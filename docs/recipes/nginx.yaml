@@ -52,6 +52,10 @@ render:
           proxy_pass http://site;
         }
       }
+  # Debian leaves a crashed nginx down.
+  - target: /etc/systemd/system/nginx.service.d/grove-nginx.conf
+    make_directory: true
+    template: "[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=on-failure\nRestartSec=2\n"
 check: [nginx, -t]
 on_change:
   - bash

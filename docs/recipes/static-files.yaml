@@ -18,6 +18,10 @@ render:
         listen {{port | nginx}};
         root /var/www/static-files;
       }
+  # Debian leaves a crashed nginx down.
+  - target: /etc/systemd/system/nginx.service.d/grove-static-files.conf
+    make_directory: true
+    template: "[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=on-failure\nRestartSec=2\n"
 check: [nginx, -t]
 restart: {unit: nginx, action: reload-or-restart, enable: true}
 confirm:
