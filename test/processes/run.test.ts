@@ -176,6 +176,25 @@ it('a key that may publish fetches whole files from a list of members, and a rea
   expect(site.stderr.join()).not.toContain('cat dump');
 }, 240_000);
 
+it('a closed terminal leaves no half dump and stops no command, and the next run removes what a killed one left', async () => {
+  const { at, words, start, appears } = await star();
+  const dump = (script: string) => start(words('site', script, '--output-dir', at('dumps')));
+  const endedBy = async (signal: NodeJS.Signals) => {
+    const wait = 'for i in $(seq 600); do [ -e go ] && break; sleep 0.1; done';
+    const running = dump(`echo half; touch ${signal}; ${wait}; touch after-${signal}`);
+    await appears(signal);
+    running.child.kill(signal);
+    await running;
+    return [running.child.signalCode, readdirSync(at('dumps')).length];
+  };
+  expect(await endedBy('SIGHUP')).toEqual(['SIGHUP', 0]);
+  expect(await endedBy('SIGKILL')).toEqual(['SIGKILL', 1]);
+  writeFileSync(at('go'), '');
+  await appears('after-SIGHUP');
+  expect(await dump('echo whole')).toMatchObject({ code: 0, stderr: expect.stringContaining('removed') });
+  expect(readdirSync(at('dumps'))).toEqual(['site']);
+});
+
 it('refuses a replaced member, and prints the command that accepts its key', async () => {
   const { place, office, helpers, at, words, start } = await star();
   expect((await start(words('site', 'true'))).code).toBe(0);
@@ -250,7 +269,9 @@ it('runs on a site of the previous release, which refuses a time-out', async () 
     stderr: expect.stringContaining('does not know --timeout: upgrade it'),
   });
   expect(existsSync(at('ran'))).toBe(false);
-  expect(await start(words('site', 'echo here'))).toMatchObject({ code: 0, stdout: 'here\n' });
+  const longWord = 'я'.repeat(8_000);
+  const counted = await start([...words('site', 'printf %s "$0" | wc -c'), longWord]);
+  expect(counted).toMatchObject({ code: 0, stdout: '16000\n' });
 });
 
 // g[verify run.too-old]

@@ -1,7 +1,12 @@
 /** Refuses a command that cannot run as it was typed. No message quotes a word, because any word may be a secret. */
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
-import { commandCharactersMax, orderText, shellAdviceFor } from '../../deploy/run/rules/order.ts';
+import {
+  commandCharactersMax,
+  orderText,
+  shellAdviceFor,
+  wordsBytesMax,
+} from '../../deploy/run/rules/order.ts';
 import { orElse } from '../../files/index.ts';
 
 export function checkWords(command: readonly string[]): void {
@@ -10,7 +15,7 @@ export function checkWords(command: readonly string[]): void {
   // A path may have blanks, and only the member knows whether it exists.
   const advice = program.startsWith('/') ? null : shellAdviceFor(program);
   if (advice !== null) throw new Error(advice);
-  if (orderText(command).length > commandCharactersMax)
+  if (Buffer.byteLength(command.join('')) > wordsBytesMax || orderText(command).length > commandCharactersMax)
     throw new Error('the command is too long: give a script to `sh` on standard input');
   const changed = command.findIndex((word) => !word.isWellFormed() || wasReplaced(word));
   if (changed >= 0)
