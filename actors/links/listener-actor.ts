@@ -12,6 +12,7 @@ import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';
 import { orWarning } from '../store-failure.ts';
 import { offerIntroductions } from './introductions.ts';
+import { noteReturn } from './returned-machines.ts';
 
 export function listenerActor(
   needs: Needs<'links' | 'log' | 'cache', 'transport' | 'store' | 'clock' | 'host'>,
@@ -50,6 +51,10 @@ export function listenerActor(
         if (what !== 'network')
           sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
       };
+      const formerCalled = inbox.callback('former.called', (fingerprint: string) => {
+        if (noteReturn(needs, fingerprint))
+          sendFrom(self, system.get(reportsName), { type: 'facts.changed' } satisfies ToReports);
+      });
       const reject = (linkId: string, code: number, reason: string) => {
         links.get(linkId)?.close(code, reason);
         links.delete(linkId);
@@ -74,11 +79,13 @@ export function listenerActor(
         const warning = 'former members are refused as strangers: they could not be read';
         const former = orWarning(log, warning, [], () => store.formerMembers());
         removedAt = new Map(former.map(({ fingerprint, removedAtSeq }) => [fingerprint, removedAtSeq]));
-        transport.setTrust((fingerprint) => {
+        transport.setTrust((fingerprint, address) => {
           if (isListed(members, fingerprint)) return null;
           // Without members this node has left its grove: the close code must not blame the peer.
           if (members.length === 0) return { code: closeCodes.ok, reason: 'this node takes no links now' };
           const seq = removedAt.get(fingerprint);
+          // Only a new connection shows that a machine runs: the link of a dead one stays open until its time-out.
+          if (seq !== undefined && address !== undefined) formerCalled(fingerprint);
           // g[impl terms.removed]
           if (seq !== undefined && admitsFormer) return null;
           return seq === undefined

@@ -1,15 +1,19 @@
-/** What the reports of members show beside their state: problems of their machines, secrets that a program lacks, copied keys and full hubs. */
+/** What the reports of members show beside their state: problems of their machines, secrets that a program lacks, copied keys, replaced machines that still run, and full hubs. */
 
+import { returnedMachines } from '../../actors/index.ts';
 import { currentPayload, knownReports, memberName, type Problem } from '../operator/index.ts';
 import {
   conflictsOf,
   detailsOf,
+  formatTimestamp,
   isListed,
   listsName,
   type Machine,
   problemOf,
   problemsOfMembers,
   readableValues,
+  returnedIn,
+  returnShownMs,
   secretNames,
   shortFingerprint,
   someOf,
@@ -26,7 +30,7 @@ export function reportedProblems(parts: ControlSources, missing: readonly Proble
   return [
     ...few(silentHelpers(parts), ofDaemonActors(parts)),
     ...missing,
-    ...few(secretsForOthers(parts), identityConflicts(parts), fullHubs(parts)),
+    ...few(secretsForOthers(parts), identityConflicts(parts), replacedMachines(parts), fullHubs(parts)),
   ];
 }
 
@@ -97,5 +101,35 @@ function identityConflicts(parts: ControlSources): readonly Problem[] {
       fingerprint === ownFingerprint ? `this node (${label})` : `${label} (${shortFingerprint(fingerprint)})`;
     const copy: Machine = { on: 'member', fingerprint };
     return { ...problemOf('identity-conflict', whose, copy), fingerprints: [fingerprint] };
+  });
+}
+
+// g[impl report.returned]
+/** One problem for each replaced machine that this node has refused, or on the leader, that any member has. */
+function replacedMachines(parts: ControlSources): readonly Problem[] {
+  const { system, clock, ownFingerprint } = parts;
+  const reports = system.membership?.role === 'leader' ? [...knownReports(parts).known] : [];
+  const refusals = [
+    ...returnedMachines(parts).map((one) => ({ ...one, by: ownFingerprint, ageMs: clock.now() - one.atMs })),
+    ...reports.flatMap(([by, { report, heardMs }]) =>
+      returnedIn(report).flatMap((one) => {
+        // The member's clock may be wrong, and a member that is off cannot withdraw its report.
+        const ageAtReportMs = Date.parse(report.at) - one.atMs;
+        const ageMs = ageAtReportMs + clock.monotonicMs() - heardMs;
+        return Math.abs(ageAtReportMs) < returnShownMs && ageMs < returnShownMs
+          ? [{ ...one, by, ageMs }]
+          : [];
+      }),
+    ),
+  ];
+  const members = refusals.length === 0 ? [] : (currentPayload(parts)?.members ?? []);
+  const listed = (prefix: string) => members.find(({ fp }) => fp.startsWith(prefix));
+  const oldestFirst = refusals.sort((left, right) => right.ageMs - left.ageMs);
+  const newest = new Map(oldestFirst.map((one) => [one.former, one]));
+  return [...newest.values()].flatMap(({ former, successor, by, atMs }) => {
+    const label = listed(successor)?.label;
+    if (label === undefined || listed(former) !== undefined) return [];
+    const refuser = by === ownFingerprint ? 'this node' : memberName(parts, by);
+    return [problemOf('replaced-runs', { label, key: former, refuser, at: formatTimestamp(atMs) })];
   });
 }

@@ -104,7 +104,10 @@ export class MemoryTransport implements LinkTransport {
   onFrame: (frame: Uint8Array) => Uint8Array | null = (frame) => frame;
   readonly #network: MemoryNetwork;
   #listener: ((link: Link) => void) | null = null;
-  #judge: (fingerprint: string) => TrustVerdict = () => ({ code: 1, reason: 'nobody is trusted' });
+  #judge: (fingerprint: string, address?: string) => TrustVerdict = () => ({
+    code: 1,
+    reason: 'nobody is trusted',
+  });
 
   constructor(network: MemoryNetwork, fingerprint: string, address: string) {
     this.#network = network;
@@ -153,20 +156,20 @@ export class MemoryTransport implements LinkTransport {
     }, 2);
   }
 
-  setTrust(judge: (fingerprint: string) => TrustVerdict): void {
+  setTrust(judge: (fingerprint: string, address?: string) => TrustVerdict): void {
     this.#judge = judge;
     for (const link of [...this.links]) this.#refuse(link);
   }
 
   /** The far end of somebody's dial. */
   accept(link: MemoryLink): void {
-    if (link.isOver || this.#refuse(link)) return;
+    if (link.isOver || this.#refuse(link, link.address)) return;
     if (this.#listener === null) link.close(6, 'not listening');
     else this.#listener(link);
   }
 
-  #refuse(link: MemoryLink): boolean {
-    const verdict = this.#judge(link.fingerprint);
+  #refuse(link: MemoryLink, address?: string): boolean {
+    const verdict = this.#judge(link.fingerprint, address);
     if (verdict !== null) link.close(verdict.code, verdict.reason);
     return verdict !== null;
   }

@@ -20,7 +20,7 @@ export type ReportFields = JsonObject;
 /** Texts by their digests. */
 export type Chunks = { readonly [digest: string]: string };
 
-/** Each of the two attachments that this program writes gets half of a report's chunks. */
+/** The attachments `states` and `params` each get half of a report's chunks, and `status` gets what they leave. */
 export const attachmentBytesMax = (reportChunksMax / 2) * chunkCharactersMax;
 const digestBytes = 12;
 const digestCharacters = (digestBytes / 3) * 4;

@@ -36,6 +36,8 @@ export interface HealthRecord {
   readonly failedMs: number | null;
   /** The version that the node held when the last passed check began; 0 before the first, and outside a grove. */
   readonly passedSeq: number;
+  /** What the last passed check printed after `status: `, and when, by the wall clock. Only with `tell_leader`. */
+  readonly status?: { readonly text: string; readonly printedMs: number } | undefined;
   /** Present from a failed check until a pass that does not leave the app unhealthy. */
   readonly illness?: Illness | undefined;
 }

@@ -79,6 +79,10 @@ export interface MemberApp extends Partial<NextSteps> {
   readonly cause_seq?: number;
   /** The end of the failed command's output, with `tell_leader`. Never for a key with the role `read`. */
   readonly output?: string;
+  /** What the last passed health check printed after `status: `, with `tell_leader`. Never for a key with the role `read`. */
+  readonly status?: string;
+  /** When the member last reported `status`. For an app that is not healthy or not watched, when its check printed the line. */
+  readonly status_as_of?: string;
   /** `output` only repeats words of `reason`, as when the command printed nothing. */
   readonly is_output_in_reason?: true;
   /** The output of the failed command stays on the member, because the definition lacks `tell_leader`. */

@@ -1,6 +1,6 @@
 /** Counts the apps in the members' reports. A grove may have ten thousand apps, so the count yields to the event loop. */
 
-import { currentPayload, ledVersion } from '../../../operator/grove-view.ts';
+import { currentPayload, knownReports, ledVersion } from '../../../operator/grove-view.ts';
 import { type Turns, turnsOn } from '../../../operator/turns.ts';
 import {
   countEach,
@@ -9,6 +9,7 @@ import {
   isInTrouble,
   listedAppsOf,
   nextSteps,
+  parseTimestamp,
   refusalOf,
   shownSigners,
 } from '../../../protocol/index.ts';
@@ -252,6 +253,7 @@ function appShower(
       ...(next && nextSteps(next)),
       ...(showsOutput && output !== null && { output }),
       ...(showsOutput && output === own && app.state !== 'not-heard' && { is_output_in_reason: true }),
+      ...(showsOutput && statusOf(parts, app)),
       ...(app.keepsOutput() && { needs_tell_leader: true }),
       ...(heard && fetchField(troublesOf(heard.report, app.app))),
       ...(assigned && { definition: assigned }),
@@ -260,6 +262,25 @@ function appShower(
       ...repairOf(parts, app.member, app.app),
     };
   };
+}
+
+// g[impl report.status]
+function statusOf(
+  parts: DeployView,
+  { fingerprint, app }: CountedApp,
+): Pick<MemberApp, 'status' | 'status_as_of'> {
+  const { system, clock, ownFingerprint } = parts;
+  const { reporter } = system;
+  const heard = knownReports(parts).known.get(fingerprint);
+  const line = heard && reporter.statusLines.of(fingerprint, heard.report).find((one) => one.app === app);
+  if (!line) return {};
+  const heardMs = heard.heardMs + reporter.wallOffsetMs;
+  const { text: status, printedMs } = line;
+  if (printedMs === undefined) return { status, status_as_of: formatTimestamp(heardMs) };
+  // The member's clock may be wrong, so only the line's age at the time of the report counts.
+  const ageMs = Math.max(0, (parseTimestamp(heard.report.at) ?? 0) - printedMs);
+  const asOfMs = fingerprint === ownFingerprint ? Math.min(printedMs, clock.now()) : heardMs - ageMs;
+  return { status, status_as_of: formatTimestamp(Math.max(0, asOfMs)) };
 }
 
 function countsOf(

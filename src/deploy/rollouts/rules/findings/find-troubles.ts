@@ -182,7 +182,7 @@ function addOwn(sheet: Sheet, view: NodeView, others: readonly JudgedMember[], t
       continue;
     const labels = leads ? [] : members.flatMap(({ fp, label }) => (fingerprints?.includes(fp) ? label : []));
     // The messages of other problems may quote a path, a value or the output of a command.
-    const detail = code === 'certificate-ends' ? message : someOf(labels);
+    const detail = code === 'certificate-ends' || code === 'replaced-runs' ? message : someOf(labels);
     const isOfGrove = leads && problemEntry(code)?.notify === 'as-leader';
     problems.set(code, { kind: 'problem', name: title, isOfGrove, ...(detail !== '' && { detail }) });
   }

@@ -1,0 +1,98 @@
+/**
+ * Seals the status lines of this node's apps for its reports, and opens those of other members on the leader.
+ *
+ * A line may change with every check, and sites pay for idle bytes. So changed lines cause at most one report an hour. In between they
+ * go along with any report that has another cause, such as the hourly one.
+ */
+import {
+  hideSecrets,
+  membersMax,
+  openStatus,
+  type StatusLine,
+  sealedStatusOf,
+  sealStatus,
+  statusText,
+} from '../../src/protocol/index.ts';
+import type { Report } from '../../src/protocol/types.ts';
+import type { ReportPart } from '../extension.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+import { whenStoreFails } from '../store-failure.ts';
+
+const restMs = 60 * 60_000;
+const noLines = '[]';
+
+export class StatusLines {
+  readonly #ports: Pick<GrovePorts, 'clock' | 'signer' | 'random'>;
+  readonly #part: () => ReportPart;
+  /** This node's lines as JSON, as they were printed, and as the leader may see them. */
+  #own = { printed: noLines, lines: [] as readonly StatusLine[] };
+  /** Those of the last report. Unchanged lines keep their seal, because a new one has new random bytes and would cross every link again. */
+  #reported = { printed: noLines, leaderKey: null as string | null, sealed: null as string | null };
+  /** When the lines last caused a report, by the monotonic clock. */
+  #causedMs = Number.NEGATIVE_INFINITY;
+  /** By author. Opening a seal takes about a millisecond. */
+  readonly #opened = new Map<string, { readonly sealed: string; readonly lines: readonly StatusLine[] }>();
+
+  constructor(ports: Pick<GrovePorts, 'clock' | 'signer' | 'random'>, part: () => ReportPart) {
+    this.#ports = ports;
+    this.#part = part;
+  }
+
+  get mayCauseReport(): boolean {
+    return this.#ports.clock.monotonicMs() - this.#causedMs >= restMs;
+  }
+
+  // g[impl report.status-paced]
+  /** Whether a report must be made for the lines alone. After a true answer, none is made for an hour. */
+  claimReport(): boolean {
+    const isDue = this.mayCauseReport && this.#present().printed !== this.#reported.printed;
+    if (isDue) this.#causedMs = this.#ports.clock.monotonicMs();
+    return isDue;
+  }
+
+  /** For the report that is being made. Null without lines. */
+  sealFor(leaderKey: string | null): string | null {
+    const { signer, random } = this.#ports;
+    const { printed, lines } = this.#present();
+    if (printed !== this.#reported.printed || leaderKey !== this.#reported.leaderKey) {
+      const sealed =
+        lines.length === 0 || leaderKey === null
+          ? null
+          : sealStatus(lines, signer.fingerprint, leaderKey, signer.sealing ?? random.bytes(32));
+      this.#reported = { printed, leaderKey, sealed };
+    }
+    return this.#reported.sealed;
+  }
+
+  /** The lines of a member by its report, or this node's present ones. */
+  of(author: string, report: Report): readonly StatusLine[] {
+    const { signer } = this.#ports;
+    if (author === signer.fingerprint) return this.#present().lines;
+    const sealed = sealedStatusOf(report);
+    if (sealed === null) return [];
+    const known = this.#opened.get(author);
+    if (known?.sealed === sealed) return known.lines;
+    const lines = openStatus(sealed, author, signer);
+    if (known === undefined && this.#opened.size >= membersMax) this.#opened.clear();
+    this.#opened.set(author, { sealed, lines });
+    return lines;
+  }
+
+  // g[impl report.status]
+  /** No line leaves a node that cannot read its secrets. */
+  #present() {
+    return whenStoreFails(
+      () => {
+        const lines = this.#part().statusLines();
+        const printed = JSON.stringify(lines);
+        if (printed === this.#own.printed) return this.#own;
+        // The app's own secrets are hidden already, but its check may have printed the file of another app.
+        const secrets = this.#part().secrets();
+        const shown = lines.map((line) => ({ ...line, text: statusText(hideSecrets(line.text, secrets)) }));
+        this.#own = { printed, lines: shown };
+        return this.#own;
+      },
+      () => ({ printed: noLines, lines: [] }),
+    );
+  }
+}

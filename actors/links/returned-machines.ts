@@ -1,0 +1,55 @@
+/**
+ * Notices a replaced machine that still runs. Its apps may serve customers and take data, although the grove no longer reaches them. The
+ * machine itself cannot report that, so the node that refuses its key does.
+ */
+import { declareNote } from '../../src/ports/index.ts';
+import {
+  type ReturnedMachine,
+  returnedMachinesMax,
+  returnShownMs,
+  upstreamPrefixOf,
+} from '../../src/protocol/index.ts';
+import type { GrovePorts } from '../grove-ports.ts';
+import type { Needs } from '../node-resources.ts';
+import { lastRemovedNote } from '../payloads/commit.ts';
+import { noteOf, orWarning } from '../store-failure.ts';
+
+/** The newest first. */
+const returnedNote = declareNote<readonly ReturnedMachine[]>('returnedMachines', []);
+
+/** A refused machine tries again and again, and each new time costs a write and a report. */
+const notedEveryMs = 60 * 60_000;
+
+// g[impl report.returned]
+/** Notes a former member's attempt to connect, if another member has its label now. Returns whether the note has changed. */
+export function noteReturn(
+  { ports, cache, log }: Needs<'cache' | 'log', 'store' | 'clock'>,
+  fingerprint: string,
+): boolean {
+  const { store, clock } = ports;
+  const former = upstreamPrefixOf(fingerprint);
+  const noted = returnedMachines(ports);
+  const isFresh = ({ atMs }: ReturnedMachine) => Math.abs(clock.now() - atMs) < notedEveryMs;
+  if (noted.some((one) => one.former === former && isFresh(one))) return false;
+  const others = noted.filter((one) => one.former !== former);
+  // More machines than the note holds must not displace each other with every attempt.
+  if (others.filter(isFresh).length >= returnedMachinesMax) return false;
+  return orWarning(log, 'the return of a replaced machine could not be stored', false, () => {
+    const label = store.note(lastRemovedNote).findLast(({ fp }) => fp === fingerprint)?.label;
+    const version = store.membership()?.current;
+    const members = (version && cache.get(version)?.payload.members) ?? [];
+    const successor = members.find((member) => member.label === label && member.fp !== fingerprint);
+    if (successor === undefined) return false;
+    const returned = { former, successor: upstreamPrefixOf(successor.fp), atMs: clock.now() };
+    store.keepNotes(returnedNote.of([returned, ...others].slice(0, returnedMachinesMax)));
+    return true;
+  });
+}
+
+/** The replaced machines that this node has refused within the last day. */
+export function returnedMachines({
+  store,
+  clock,
+}: Pick<GrovePorts, 'store' | 'clock'>): readonly ReturnedMachine[] {
+  return noteOf(store, returnedNote).filter(({ atMs }) => Math.abs(clock.now() - atMs) < returnShownMs);
+}

@@ -1,0 +1,39 @@
+/**
+ * The field `returned` of a report: replaced machines whose keys the author has refused. It is no code in `problems`, because nothing is
+ * wrong with the author.
+ */
+import { isCount } from '../encoding/strict-json.ts';
+import type { Json, ReportFacts } from '../types.ts';
+import type { ReportFields } from './report-attachments.ts';
+
+export interface ReturnedMachine {
+  /** Twelve digits of the fingerprints of the replaced machine, and of the member that has its label now. */
+  readonly former: string;
+  readonly successor: string;
+  /** When it was refused, by the wall clock of the node that refused it. */
+  readonly atMs: number;
+}
+
+export const returnedMachinesMax = 8;
+export const returnShownMs = 24 * 60 * 60_000;
+
+// g[impl report.returned]
+export function returnedRow({ former, successor, atMs }: ReturnedMachine): Json {
+  return [former, successor, Math.floor(atMs / 1_000)];
+}
+
+/** Leaves out what has another form. */
+export function returnedIn(report: Pick<ReportFacts, 'seq'>): readonly ReturnedMachine[] {
+  const { returned }: ReportFields = report;
+  return Array.isArray(returned) ? returned.slice(0, returnedMachinesMax).flatMap(readRow) : [];
+}
+
+function readRow(row: Json): readonly ReturnedMachine[] {
+  const [former, successor, seconds] = Array.isArray(row) ? row : [];
+  const isValid = isPrefix(former) && isPrefix(successor) && isCount(seconds);
+  return isValid ? [{ former, successor, atMs: seconds * 1_000 }] : [];
+}
+
+function isPrefix(value: Json | undefined): value is string {
+  return typeof value === 'string' && /^[0-9a-f]{12}$/.test(value);
+}
