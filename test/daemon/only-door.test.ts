@@ -1,5 +1,5 @@
 /** No change reaches the publisher without the review, unless its kind is on the short list. On real nodes. */
-import { globSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
@@ -150,6 +150,30 @@ describe('a label that an app refuses', () => {
     expect(await guardsAt(office, '/grove/rename', { fingerprint: 'Main Street', label: 'main' })).toBe(
       'passed',
     );
+  });
+
+  it("is named in the member's trouble, with a `rename` that ends it", async () => {
+    const [office, shop] = (await groveOf('shop')) as Two;
+    const params = [{ name: 'site', pattern: '[a-z-]+' }];
+    const file = join(temporaryDirectory(), 'till.json');
+    writeFileSync(
+      file,
+      JSON.stringify({
+        app: 'till',
+        params,
+        follow: { site: 'member.label' },
+        on_change: ['true'],
+        confirm: false,
+      }),
+    );
+    // The leader does not know the patterns of a local app.
+    await shop.run('apps', 'apply', file);
+    await office.run('rename', 'shop', 'Main Street');
+    const shown = async () => (await office.attempt('rollout')).stdout;
+    await expect.poll(shown, { timeout: 30_000 }).toContain("till cannot take the member's label");
+    expect(await shown()).toContain('seedling-ctl rename "Main Street" LABEL');
+    await office.run('rename', 'Main Street', 'main');
+    await office.run('rollout', '--wait');
   });
 
   it('does not stop a token, whose labels are not known yet', async () => {

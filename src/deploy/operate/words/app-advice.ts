@@ -68,6 +68,8 @@ export function adviceOnLeader(trouble: AppTrouble, member: Advised, machine: Ma
     return say`set the param on the leader, for this member alone with ${ctlStep('grove param set', params[0], ...(member.wantsSecret?.(params[0]) ? secretArguments : ['VALUE']), '--on', member)}; or correct the name that ${app} follows, or give an optional app param default_value: ""`;
   if (trouble.config !== undefined)
     return say`publish values that fit; if the cause is on the site, fix it and ${run(ctlStep('retry', app, '--on', member))}`;
+  if (code === 'mapping-incompatible' && trouble.has_label && params.length === 0 && isOnLeader)
+    return say`give the member a label that fits with ${ctlStep('grove rename', member, 'LABEL')}${more}`;
   if (code === 'mapping-incompatible' && reportedApp?.hasOwnReason)
     return say`publish a value that fits${more}`;
   if (code === 'file-differs' && isOnLeader)
