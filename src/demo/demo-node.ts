@@ -1,5 +1,5 @@
 /** One of the three nodes of the demo: starts and stops its process, runs commands and reads its state. */
-import { existsSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runCtl } from '../cli/index.ts';
@@ -74,6 +74,20 @@ export class DemoNode {
     // A process that failed to start has ended already.
     const nodeProcess = await starting?.catch(() => null);
     await nodeProcess?.stop();
+  }
+
+  /** A machine with this node's key and none of its data, as after a new installation. It is not started. */
+  reinstalled(): DemoNode {
+    const copy = new DemoNode({ ...this.#options, name: `${this.name}-reinstalled`, onApplied: () => {} });
+    mkdirSync(copy.dataDir, { recursive: true, mode: 0o700 });
+    cpSync(join(this.dataDir, 'oi.key'), join(copy.dataDir, 'oi.key'));
+    return copy;
+  }
+
+  /** Stops the node, and deletes its data and its log. */
+  async remove(): Promise<void> {
+    await this.stop();
+    for (const path of [this.dataDir, this.#logFile]) rmSync(path, { recursive: true, force: true });
   }
 
   /** Resolves with the moment this node had `seq` or something newer, in monotonic milliseconds. */

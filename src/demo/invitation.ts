@@ -24,7 +24,7 @@ export function invitationLines(
   return [
     "The nodes keep running. Open the leader's page in a browser:",
     `  ${pageAddress}`,
-    `The page of ${second.name} shows its actors live:`,
+    `The page of ${second.name} shows its actors live. Click "Four messages" there:`,
     `  ${memberPageAddress}#/machines`,
     '',
     `In another terminal, change a value. ${script} is seedling-ctl for the leader.`,

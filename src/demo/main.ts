@@ -60,6 +60,8 @@ async function runDemo(options: DemoOptions): Promise<number> {
     // A script gets nodes that change only when it changes them.
     if (options.json) return await untilOver(over.signal);
     const pages = await servePages(cast);
+    // The pages record from now on, and have all four messages even if the user's first change stops the scenes.
+    await scenes.refuseLink();
     const ownApp = result.signedApp && (await deployOwnApp(cast));
     writeCtlScript(cast, directory);
     live.begin();

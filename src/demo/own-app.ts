@@ -18,7 +18,7 @@ export interface OwnApp {
   readonly file: string;
 }
 
-const name = 'hello';
+const name = 'welcome';
 const script = `# The health check runs this script. If it fails, the member undoes the release.
 echo "Hello from the first release"
 `;

@@ -1,6 +1,6 @@
 /**
- * Keeps the demo's grove busy while its page is served: a change, a trial in waves, a member that goes off, and a value that an
- * app undoes, again and again. The scenes have a param and an app of their own.
+ * Keeps the demo's grove busy while its page is served: a change, a trial in waves, a member that goes off, a
+ * value that an app undoes, and a link that is refused, again and again. The scenes have a param and an app of their own.
  * They stop for good at the user's first change. A scene that has begun then runs to its end without pauses, because each
  * scene ends with every node on and every app healthy.
  */
@@ -41,6 +41,7 @@ export class Scenes {
       () => this.#tryInWaves(),
       () => this.#switchOff(),
       () => this.#undo(),
+      () => this.refuseLink(),
     ];
     try {
       while (!this.#stopping.signal.aborted) for (const scene of scenes) await this.#playOne(scene);
@@ -106,6 +107,31 @@ export class Scenes {
       this.#report.why('The next value fixes it.');
       await this.#command([...this.#nextFirmware(), '--wait']);
     }
+  }
+
+  /** Causes an `abort`. Only a member's key gets as far as a `hello`, so that key turns up in another grove. */
+  async refuseLink(): Promise<void> {
+    const { leader, second, third } = this.#cast;
+    this.#report.why(`A refusal: ${third.name} says hello for another grove, and gets an abort.`);
+    await third.stop();
+    const stray = third.reinstalled();
+    try {
+      await stray.start();
+      await stray.run(['init', '--label', third.name]);
+      for (const { fingerprint, name, address } of [leader, second]) {
+        await stray.run(['invite', fingerprint, name]);
+        await stray.run(['peers', 'add', fingerprint, address]);
+      }
+      await stray.askUntil(
+        '/grove/peers',
+        'was not refused',
+        (peers) => peers.filter(({ last_error }) => last_error?.includes('grove_mismatch')).length === 2,
+      );
+    } finally {
+      await stray.remove();
+      if (!this.#signal.aborted) await third.start();
+    }
+    await third.linked([leader, second]);
   }
 
   /** The wait serves the next scene. After the user's change there is none, and the user's app may fail on purpose. */

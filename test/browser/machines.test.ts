@@ -127,6 +127,7 @@ describe('the machines view', () => {
       await page.locator('.is-unknown [data-state="closed"].active').waitFor();
       await page.locator('.context', { hasText: '"end": {' }).waitFor();
       expect(await context()).toMatchObject({ linkId });
+      await page.getByText('clinic-1 closed the link, because it was stopping.').waitFor();
       await page.locator('.actor.is-unknown[aria-pressed="true"]').waitFor();
     }
 

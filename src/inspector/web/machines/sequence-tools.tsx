@@ -7,7 +7,7 @@ import type { Lifeline } from './actor-names.ts';
 import { type Subject, subjects } from './event-subjects.ts';
 import { toJsonLines, toMermaid } from './export.ts';
 import { cursor, filter, follow, timeline } from './selection.ts';
-import type { SequenceFilter, SequenceRows } from './sequence-model.ts';
+import { openFilter, type SequenceFilter, type SequenceRows } from './sequence-model.ts';
 
 interface SequenceToolsProps {
   readonly model: SequenceRows;
@@ -21,6 +21,7 @@ interface SequenceToolsProps {
 
 export function SequenceTools({ model, count, at, moveTo, showNewestVersion }: SequenceToolsProps) {
   const isPaused = cursor.value !== null;
+  const isOfMessages = filter.value.isOfMessages === true;
   const shownAt = model.rows[at]?.at;
   const saver = (title: string, write: typeof toMermaid, file: string, type: string) => (
     <button
@@ -44,6 +45,18 @@ export function SequenceTools({ model, count, at, moveTo, showNewestVersion }: S
       </button>
       <button type="button" disabled={model.newestVersionIndex() < 0} onClick={showNewestVersion}>
         Last publish
+      </button>
+      <button
+        type="button"
+        class={isOfMessages ? 'primary' : ''}
+        aria-pressed={isOfMessages}
+        title="The newest hello, version, peers and abort"
+        onClick={() => {
+          filter.value = isOfMessages ? openFilter : { ...openFilter, isOfMessages: true };
+          follow();
+        }}
+      >
+        Four messages
       </button>
       <input
         class="scrub"
