@@ -1,10 +1,10 @@
 /** Local apps: creating, setting a value by hand, removing. */
 
 import { useState } from 'preact/hooks';
+import { secretIn } from '../../../text/index.ts';
 import { useDraft } from '../data/drafts.ts';
 import type { App } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
-import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
 import { Opens } from '../parts/opens.tsx';
 import { SecretEditor, ValueEditor } from '../parts/value-editor.tsx';
@@ -29,7 +29,7 @@ export function CreateAppDialog() {
       })}
       submit="Create"
       expects={false}
-      close={() => draft.close()}
+      draft={draft}
       said={() => `The app ${app} is created on this node.`}
       warnings={({ warnings }) => warnings}
     >
@@ -40,7 +40,6 @@ export function CreateAppDialog() {
         </Opens>
         .
       </p>
-      <DraftNote draft={draft} />
       <Field label="Name" value={app} change={(text) => change({ app: text })} required />
       <Field
         label="App params"
@@ -64,7 +63,9 @@ export function SetAppParamDialog({ app, param }: { readonly app: string; readon
   const { name, secret: isSecret } = param;
   const present = param.value ?? param.default_value;
   const begin = present ?? '';
-  const [value, setValue] = useState(begin);
+  const withoutSecret = (text: string) => (isSecret || secretIn(name, text) !== null ? '' : text);
+  const draft = useDraft(`set ${name} of ${app}`, begin, withoutSecret);
+  const { typed: value, change: setValue } = draft;
   const [isEmptyMeant, meanEmpty] = useState(param.is_set && begin === '' && !isSecret);
   return (
     <ChangeDialog
@@ -72,6 +73,7 @@ export function SetAppParamDialog({ app, param }: { readonly app: string; readon
       method="/apps/params/set"
       params={() => ({ app, name, value })}
       submit="Set"
+      draft={draft}
       expects={false}
       said={() => `${name} of ${app} is set on this node.`}
     >

@@ -1,5 +1,6 @@
 /** Local apps of this node, their values, and whether their last run went well. */
 
+import '../styles/apps.css';
 import { useState } from 'preact/hooks';
 import { fetchText } from '../../../protocol/index.ts';
 import type { MethodName, RequestOf } from '../../contract.ts';

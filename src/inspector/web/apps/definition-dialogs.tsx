@@ -13,7 +13,7 @@ import { DifferenceLines } from '../parts/difference.tsx';
 import { DraftNote } from '../parts/draft-note.tsx';
 import { FileText } from '../parts/file-text.tsx';
 import { PreviewBox } from '../parts/preview.tsx';
-import { Paragraph } from '../parts/sentence.tsx';
+import { Paragraph, withLineEnds } from '../parts/sentence.tsx';
 
 const hint = 'YAML or JSON, as the manual’s page on apps describes it.';
 
@@ -42,11 +42,10 @@ export function CreateAppFromDialog() {
       params={() => ({ text })}
       submit="Create"
       expects={false}
-      close={() => draft.close()}
+      draft={draft}
       said={(_seq, { app }) => `The app ${app} is created on this node.`}
       warnings={({ warnings }) => warnings}
     >
-      <DraftNote draft={draft} />
       <FileText label="Definition" hint={hint} text={text} change={setText} />
       <details>
         <summary>An example</summary>
@@ -108,7 +107,7 @@ function PreviewOf({ preview }: { readonly preview: Preview }) {
   return (
     <PreviewBox>
       {sentences.map((text) => (
-        <p key={text}>{text}</p>
+        <p key={text}>{withLineEnds(text)}</p>
       ))}
       {files
         .filter(({ state }) => state !== 'same')

@@ -3,8 +3,10 @@
 import type { MethodName, RequestOf, ResultOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import type { Basis } from '../data/changes.ts';
+import type { Draft } from '../data/drafts.ts';
 import { ActionForm, type ActionFormProps } from '../parts/action-form.tsx';
 import { Dialog } from '../parts/dialog.tsx';
+import { DraftNote } from '../parts/draft-note.tsx';
 import { basisOf } from './basis.ts';
 import { closeDialog } from './dialog-state.ts';
 
@@ -19,6 +21,10 @@ export interface ChangeDialogProps<Name extends MethodName>
   readonly expects?: boolean;
   /** Describes the changes of others that the request would overwrite. */
   readonly changed?: Basis['changed'];
+  /** By these the page recognises the change in the history, if its answer is lost. */
+  readonly changes?: Basis['changes'];
+  /** Keeps the input after Escape. */
+  readonly draft?: Omit<Draft<never>, 'typed' | 'change'>;
   /** The notice that the page shows after the request succeeded. `seq`: the version that has the change. */
   readonly said: (seq: number, result: ResultOf<Name>) => string;
   /** Warnings below that notice. */
@@ -31,19 +37,21 @@ export function ChangeDialog<Name extends MethodName>({
   title,
   said,
   warnings,
-  close = closeDialog,
+  draft,
+  close = draft?.close ?? closeDialog,
   done,
   children,
   expects = true,
   changed,
+  changes = [],
   ...props
 }: ChangeDialogProps<Name>) {
-  const basis = basisOf();
+  const basis = basisOf(null, draft?.decidedOn);
   return (
     <Dialog title={title}>
       <ActionForm
         {...props}
-        {...(expects && { basis: { ...basis, changed: changed ?? basis.changed } })}
+        {...(expects && { basis: { ...basis, changed: changed ?? basis.changed, changes } })}
         params={props.params ?? (() => ({}) as RequestOf<Name>)}
         cancel={close}
         done={(result) => {
@@ -53,6 +61,7 @@ export function ChangeDialog<Name extends MethodName>({
           done?.();
         }}
       >
+        {draft && <DraftNote draft={draft} />}
         {children}
       </ActionForm>
     </Dialog>

@@ -10,11 +10,13 @@ import {
   signerLines,
 } from '../../../protocol/index.ts';
 import { plainLabel } from '../../../text/index.ts';
+import { useDraft } from '../data/drafts.ts';
 import { status } from '../data/node.ts';
 import { closeDialog } from '../grove/dialog-state.ts';
 import { ActionForm } from '../parts/action-form.tsx';
 import { copyText } from '../parts/copy.tsx';
 import { Dialog } from '../parts/dialog.tsx';
+import { DraftNote } from '../parts/draft-note.tsx';
 import { Field } from '../parts/field.tsx';
 import { Icon } from '../parts/icon.tsx';
 import { Loaded } from '../parts/loaded.tsx';
@@ -43,11 +45,16 @@ export function AddMachinesDialog() {
 }
 
 function TokenForm({ done }: { readonly done: (created: Created) => void }) {
-  const [uses, setUses] = useState('10');
-  const [lifetime, setLifetime] = useState('2 hours');
-  const [prefix, setPrefix] = useState('');
-  const [group, setGroup] = useState('');
-  const [signersText, setSignersText] = useState('');
+  const draft = useDraft('token', {
+    uses: '10',
+    lifetime: '2 hours',
+    prefix: '',
+    group: '',
+    signersText: '',
+  });
+  const { uses, lifetime, prefix, group, signersText } = draft.typed;
+  const setter = (field: keyof typeof draft.typed) => (text: string) =>
+    draft.change({ ...draft.typed, [field]: text });
   const {
     problems: [problem],
     ...signers
@@ -64,16 +71,21 @@ function TokenForm({ done }: { readonly done: (created: Created) => void }) {
       method="/grove/token/create"
       params={params}
       submit="Create the token"
-      cancel={closeDialog}
+      cancel={draft.close}
       disabled={problem !== undefined}
-      done={(created) => done({ ...created, signers })}
+      showsResult
+      done={(created) => {
+        draft.forget();
+        done({ ...created, signers });
+      }}
     >
+      <DraftNote draft={draft} />
       <p>A machine that starts with the token becomes a member by itself.</p>
       <div class="pair">
         <Field
           label="How many machines"
           value={uses}
-          change={setUses}
+          change={setter('uses')}
           pattern="\s*[1-9][0-9]*\s*"
           hint={`1 to ${membersMax.toLocaleString('en')}.`}
           required
@@ -83,18 +95,18 @@ function TokenForm({ done }: { readonly done: (created: Created) => void }) {
           kind="choice"
           choices={Object.keys(lifetimes)}
           value={lifetime}
-          change={setLifetime}
+          change={setter('lifetime')}
         />
       </div>
       <Field
         label="Label prefix"
         value={prefix}
-        change={setPrefix}
+        change={setter('prefix')}
         hint="Optional. With clinic- they are called clinic-1, clinic-2 and so on; without it, by their host names."
       />
       <GroupField
         value={group}
-        change={setGroup}
+        change={setter('group')}
         hint="Optional. They join this group, and have its values from the start."
       />
       <Field
@@ -103,7 +115,7 @@ function TokenForm({ done }: { readonly done: (created: Created) => void }) {
         rows={2}
         monospaced
         value={signersText}
-        change={setSignersText}
+        change={setter('signersText')}
         hint={
           problem === undefined
             ? 'Optional. Public SSH keys, one a line, copied from your repository. The machines run the apps that these keys sign.'

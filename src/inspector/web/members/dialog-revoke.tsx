@@ -26,6 +26,7 @@ export function RevokeDialog({ member: { fingerprint, label } }: { readonly memb
       })}
       submit={`Revoke ${label}`}
       dangerous
+      changes={[{ change: 'member-removed', fingerprint, label }]}
       disabled={recoveryProblem(key) !== null || valuesQuery.value === notLoaded}
       said={(seq) => `${label} is revoked, as of version ${seq}.`}
     >

@@ -1,5 +1,7 @@
 /** Founding, leaving, renaming, and a member's address. */
 import { useState } from 'preact/hooks';
+import { plainLabel } from '../../../text/index.ts';
+import { useDraft } from '../data/drafts.ts';
 import { about, type Member, membership } from '../data/node.ts';
 import { changeOfMember } from '../grove/basis.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
@@ -8,13 +10,15 @@ import { Tick } from '../parts/tick.tsx';
 import { LabelField, labelHint, useReplacement } from './label-field.tsx';
 
 export function InitDialog() {
-  const [label, setLabel] = useState(about.value?.hostname ?? '');
+  const draft = useDraft('init', about.value?.hostname ?? '');
+  const { typed: label, change: setLabel } = draft;
   return (
     <ChangeDialog
       title="Found a new grove"
       method="/grove/init"
       params={() => ({ label })}
       submit="Found the grove"
+      draft={draft}
       expects={false}
       said={() => `The grove is founded. ${label} is its leader and, so far, its only member.`}
     >
@@ -61,7 +65,8 @@ export function LeaveDialog() {
 }
 
 export function RenameDialog({ member }: { readonly member: Member }) {
-  const [label, setLabel] = useState(member.label);
+  const draft = useDraft(`rename ${member.fingerprint}`, member.label);
+  const { typed: label, change: setLabel } = draft;
   const replacement = useReplacement(member.fingerprint, label);
   return (
     <ChangeDialog
@@ -69,6 +74,8 @@ export function RenameDialog({ member }: { readonly member: Member }) {
       method="/grove/rename"
       params={() => ({ fingerprint: member.fingerprint, label: label.trim(), ...replacement.params })}
       submit="Rename"
+      draft={draft}
+      changes={[{ change: 'member-added', fingerprint: member.fingerprint, label: plainLabel(label) }]}
       changed={(since) => changeOfMember(member, since)}
       said={(seq) => `${member.label} is called ${label.trim()}, as of version ${seq}.`}
     >
@@ -78,13 +85,15 @@ export function RenameDialog({ member }: { readonly member: Member }) {
 }
 
 export function AddAddressDialog({ member: { fingerprint, label } }: { readonly member: Member }) {
-  const [address, setAddress] = useState('');
+  const draft = useDraft(`address ${fingerprint}`, '');
+  const { typed: address, change: setAddress } = draft;
   return (
     <ChangeDialog
       title={`Add an address of ${label}`}
       method="/grove/peers/add"
       params={() => ({ fingerprint, address: address.trim() })}
       submit="Add the address"
+      draft={draft}
       expects={false}
       said={() => `This node dials ${label} at ${address.trim()} now, and later.`}
     >

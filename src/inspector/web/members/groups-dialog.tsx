@@ -1,6 +1,7 @@
 /** Adds members to a group or takes them out of one, in one version. */
 import { useState } from 'preact/hooks';
 import { plainLabel } from '../../../text/index.ts';
+import { useDraft } from '../data/drafts.ts';
 import { type Member, stillMembers } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';
 import type { DialogOf } from '../grove/dialog-state.ts';
@@ -15,7 +16,8 @@ export function GroupsDialog({ members: opened, done }: DialogOf<'groups'>) {
   const groups = (groupsQuery.value.value ?? []).filter((group) => chosenIn(group).length > 0);
   const present = groups.map(({ name }) => name);
   const [adds, setAdds] = useState(true);
-  const [joined, setJoined] = useState('');
+  const draft = useDraft(`groups ${opened.map(({ fingerprint }) => fingerprint)}`, '');
+  const { typed: joined, change: setJoined } = draft;
   const [left, setLeft] = useState('');
   const group = adds ? plainLabel(joined) : left;
   const concerned = adds ? members : chosenIn(groups.find(({ name }) => name === left));
@@ -45,6 +47,7 @@ export function GroupsDialog({ members: opened, done }: DialogOf<'groups'>) {
           ? `Nothing was published: ${group} ${adds ? 'has' : 'is without'} ${who(concerned)} already.`
           : `${who(moved.length > 0 ? moved : concerned)} ${adds ? 'added to' : 'removed from'} ${group}, as of version ${seq}.`;
       }}
+      draft={draft}
       done={done}
     >
       {(present.length > 0 || !adds) && (

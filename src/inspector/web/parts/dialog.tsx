@@ -1,6 +1,7 @@
 /**
  * The browser's own modal dialog: it keeps the keyboard inside, closes on Escape and gives the focus back. The focus
- * begins in the first input field, or without fields on the first button, which is never a destructive one.
+ * begins in the first input field. Enter would send the form from there, so a dialog that removes something or
+ * opens with a preview begins on its first button, Cancel. So does a dialog without fields.
  */
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { closeDialog } from '../grove/dialog-state.ts';
@@ -21,8 +22,9 @@ export function Dialog({ title, children }: Pick<ViewProps, 'title' | 'children'
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
-    const first =
-      dialog?.querySelector<HTMLElement>(firstToFill) ?? dialog?.querySelector<HTMLElement>(firstToPress);
+    const isToBeRead = dialog?.querySelector('.form-actions .danger, .preview') != null;
+    const field = isToBeRead ? null : dialog?.querySelector<HTMLElement>(firstToFill);
+    const first = field ?? dialog?.querySelector<HTMLElement>(firstToPress);
     first?.focus();
     if (first instanceof HTMLInputElement) first.select();
     return () => {

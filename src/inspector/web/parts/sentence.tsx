@@ -47,8 +47,13 @@ export function Paragraph({ text, class: name }: { readonly text: string; readon
   );
 }
 
+/** The node escapes the line ends of a quoted value, as it must for a terminal. */
+export function withLineEnds(text: string): string {
+  return text.replace(/(?:\\u\{d\})?\\u\{a\}/g, '↵');
+}
+
 /** Renders the text, and its commands as code. */
 export function WithCommands({ text }: { readonly text: string }) {
-  const parts = splitCommands(withViews(useContext(InDialog) ? withControls(text) : text));
+  const parts = splitCommands(withLineEnds(withViews(useContext(InDialog) ? withControls(text) : text)));
   return <>{parts.map((part, index) => (index % 2 === 0 ? part : <code key={part}>{part}</code>))}</>;
 }

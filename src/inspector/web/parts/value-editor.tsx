@@ -54,6 +54,7 @@ export function SecretEditor({ label, value, change, hint }: SecretEditorProps) 
       <textarea
         id={id}
         ref={area}
+        data-secret
         class={isShown ? 'mono' : 'mono masked'}
         rows={rowsOf(value)}
         value={value}

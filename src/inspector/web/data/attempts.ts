@@ -1,0 +1,82 @@
+/**
+ * Changes that this page sent, and whose dialog stayed open: the answer was lost, or the operator went on typing.
+ * The page recognises them in the history, to say whether they were published, and to tell them from the changes
+ * of others.
+ */
+import { isNextSeq } from '../../../protocol/index.ts';
+import type { HistoryChange } from '../../contract.ts';
+import { about, type History } from './node.ts';
+import { request } from './request.ts';
+
+export interface Attempt {
+  /** Of the request. The history hides secrets, so only this tells two texts of a secret apart. */
+  readonly digest: string;
+  /** The newest version before the request. */
+  readonly after: number;
+  /** Empty if they are unknown. Otherwise the request named `after`, so it became the next version or none. */
+  readonly changes: readonly HistoryChange[];
+}
+
+export type Fate =
+  | { readonly is: 'unpublished' | 'unknown' }
+  | { readonly is: 'published'; readonly version: History; readonly attempt: Attempt };
+
+const attemptsMax = 16;
+const versionsMax = 100;
+let remembered: readonly Attempt[] = [];
+
+export function remember(attempt: Attempt): void {
+  remembered = [...remembered, attempt].slice(-attemptsMax);
+}
+
+/** The remembered attempts that may have become this version. */
+export function attemptsOf(version: History): readonly Attempt[] {
+  return remembered.filter((attempt) => isVersionOf(attempt, version));
+}
+
+/** What became of a form's attempts whose answers were lost. Null if the node does not answer. */
+export async function fateOf(lost: readonly Attempt[]): Promise<Fate | null> {
+  const answer = await request('/grove/history', { limit: versionsMax });
+  if (!answer.ok) return answer.refusal.code === 'unreachable' ? null : { is: 'unknown' };
+  const versions = answer.value.filter(({ hash }) => hash === undefined);
+  for (const version of versions) {
+    const [attempt, ...others] = lost.filter((one) => isVersionOf(one, version));
+    if (attempt === undefined) continue;
+    const isCertain = others.every(({ digest }) => digest === attempt.digest);
+    return isCertain ? { is: 'published', version, attempt } : { is: 'unknown' };
+  }
+  return { is: lost.every((attempt) => isRuledOut(attempt, versions)) ? 'unpublished' : 'unknown' };
+}
+
+/** For an attempt that no version is known to be. `versions`: newest first. */
+function isRuledOut({ after, changes }: Attempt, versions: readonly History[]): boolean {
+  const later = versions.filter(({ seq }) => seq > after);
+  const next = later.at(-1);
+  if (next === undefined) return true;
+  return isNextSeq(after, next.seq) && (changes.length > 0 || !later.some(mayBeOwn));
+}
+
+/** A preview hides values that look like secrets. */
+function isVersionOf({ after, changes }: Attempt, version: History): boolean {
+  if (changes.length === 0 || !isNextSeq(after, version.seq) || !mayBeOwn(version)) return false;
+  const isSame = (sent: Compared, stored: Compared) =>
+    subjectOf(sent) === subjectOf(stored) &&
+    (sent.new_value ?? stored.new_value) === stored.new_value &&
+    sent.label === stored.label;
+  return changes.every((sent) => version.changes.some((stored) => isSame(sent, stored)));
+}
+
+/** A node that was killed at once may not have noted the author. */
+function mayBeOwn({ actor }: History): boolean {
+  return actor === null || actor.id === about.value?.actor.id;
+}
+
+type Compared = Partial<Omit<Extract<HistoryChange, { readonly name: string }>, 'change'>> & {
+  readonly change: string;
+  readonly fingerprint?: string;
+  readonly label?: string;
+};
+
+function subjectOf({ change, name, group, member, fingerprint }: Compared): string {
+  return [change, name, group, member?.fingerprint ?? fingerprint].join();
+}
