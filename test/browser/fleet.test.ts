@@ -1,7 +1,8 @@
 /** The view Apps, and the apps in a member's row. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { goTo } from './browser.ts';
 import { growGrove } from './nodes.ts';
 import { pageTest as it } from './page-test.ts';
 
@@ -58,6 +59,51 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   await page.getByRole('dialog').getByRole('button', { name: 'Retry', exact: true }).click();
   await line.getByText('without health monitoring').waitFor();
   await expect.poll(() => line.textContent()).toContain('release=1.6');
+});
+
+it('retries a failure on all the members that share it', async ({ place, browser }) => {
+  const nodes = await growGrove(place, ['office', 'nelson']);
+  const [file, broken] = [join(place.path, 'shop.json'), join(place.path, 'broken')];
+  const app = {
+    app: 'shop',
+    params: [{ name: 'release', required: true }],
+    follow: { release: 'release' },
+    on_change: ['/bin/sh', '-c', `[ "$PARAM_RELEASE" = 1.5 -o ! -e ${broken} ]`],
+    confirm: true,
+  };
+  writeFileSync(file, JSON.stringify(app));
+  writeFileSync(broken, '');
+  for (const node of nodes) await node.ask('apps', 'apply', file);
+  await nodes[0].ask('set', 'release', '1.5', '--wait');
+  await nodes[0].ask('set', 'release', '1.6');
+  const page = await browser.open(nodes[0]);
+  const failure = page.locator('.failure', { hasText: 'nelson and 1 more' });
+  await failure.getByRole('button', { name: 'Retry…' }).click();
+  rmSync(broken);
+  await page.getByRole('dialog').getByRole('button', { name: 'Retry', exact: true }).click();
+  await page.getByText('The retry is published').waitFor();
+  await page.locator('.failure').waitFor({ state: 'detached' });
+});
+
+it('lays out the apps of This node, and resumes a held one from Apps', async ({ place, browser }) => {
+  const [leader] = await growGrove(place, ['office']);
+  const file = join(place.path, 'shop.json');
+  writeFileSync(file, JSON.stringify({ app: 'shop', on_change: ['true'] }));
+  await leader.ask('apps', 'apply', file);
+  await leader.ask('apps', 'run', 'shop');
+  const page = await browser.open(leader, { view: 'node' });
+  await page.getByText('Last runs').click();
+  const run = page.locator('.runs li').first();
+  const [time, words] = await Promise.all(
+    ['time', 'span'].map((part) => run.locator(part).first().boundingBox()),
+  );
+  expect((words?.x ?? 0) - (time?.x ?? 0) - (time?.width ?? 0)).toBeGreaterThan(8);
+
+  await leader.ask('apps', 'hold', 'shop');
+  await goTo(page, 'apps');
+  await page.getByRole('button', { name: 'Resume shop on office' }).click();
+  await page.locator('dialog [type="submit"]').click();
+  await page.locator('[data-fleet-app="shop"]').getByText('without health monitoring').waitFor();
 });
 
 it("a member's app is restarted and diagnosed with its buttons, and the output stays text", async ({

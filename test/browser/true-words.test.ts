@@ -39,6 +39,14 @@ it('tells of a takeover: the last link, a lost version, and the former leader un
     /^(?!.*(New leader|replaced by)).*motd.*two$/,
   );
 
+  await goTo(page, 'overview');
+  await page.getByRole('button', { name: 'Revert one value…' }).click();
+  await dialog.locator('.preview').getByText('two').waitFor();
+  await dialog.getByRole('button', { name: 'Revert', exact: true }).click();
+  await dialog.waitFor({ state: 'detached' });
+  expect(await standby.ask('get', 'motd')).toMatchObject({ value: 'two' });
+  expect(await standby.ask('get', 'banner')).toMatchObject({ value: 'new' });
+
   await goTo(page, 'node');
   await leaders.getByRole('button', { name: 'Use the recovery key…' }).click();
   await dialog

@@ -12,6 +12,7 @@ import {
   runsWords,
 } from '../../../text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
+import { resumeOn } from '../grove/advice.tsx';
 import type { DialogOf } from '../grove/dialog-state.ts';
 import { leads } from '../grove/leader-only.tsx';
 import { momentText } from '../parts/time.tsx';
@@ -71,11 +72,13 @@ export function AppsTable({ label, names, children }: AppsTableProps) {
 interface AppLineProps {
   readonly app: MemberApp;
   readonly member: MemberName;
+  /** A member's own row has that button in its advice already. */
+  readonly offersResume?: boolean;
   /** Names the member in a list of one app, and the app in a list of one member. */
   readonly children: ComponentChildren;
 }
 
-export function AppLine({ app: shown, member, children }: AppLineProps) {
+export function AppLine({ app: shown, member, offersResume, children }: AppLineProps) {
   const { app, state, since, runs, values, reason, cause_seq, output, needs_tell_leader, repaired } = shown;
   const { definition, running_definition: running = definition } = shown;
   const isExplained = (reason ?? cause_seq ?? output ?? needs_tell_leader ?? repaired) !== undefined;
@@ -93,6 +96,11 @@ export function AppLine({ app: shown, member, children }: AppLineProps) {
         <td>{(!running || values.length > 0) && <bdi class="mono">{runsWords(runs)}</bdi>}</td>
         <td class="app-buttons">
           {isRetriable(state) && <AppButton kind="retry" app={app} member={member} />}
+          {offersResume && state === 'held' && leads('/grove/resume') && (
+            <Opens aria-label={`Resume ${app} on ${member.label}`} dialog={resumeOn(app, member).dialog}>
+              Resume…
+            </Opens>
+          )}
           {!notRestarted.includes(state) && <AppButton kind="restart" app={app} member={member} />}
           <AppButton kind="diagnose" app={app} member={member} />
         </td>

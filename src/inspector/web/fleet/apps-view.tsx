@@ -169,7 +169,7 @@ function AllMembers({ app }: { readonly app: string }) {
 
 function Members({ members }: Pick<FleetApp, 'members'>) {
   return members.map((member) => (
-    <AppLine key={member.fingerprint} app={member} member={member}>
+    <AppLine key={member.fingerprint} app={member} member={member} offersResume>
       <MemberLink member={member} />
     </AppLine>
   ));

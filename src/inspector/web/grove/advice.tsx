@@ -12,18 +12,17 @@ import { Opens } from '../parts/opens.tsx';
 import { opened, WithCommands, withFullStop } from '../parts/sentence.tsx';
 import { type OpenDialog, revertTarget, revertTitle } from './dialog-state.ts';
 
-type Control =
-  | { readonly text: string; readonly href: string }
-  | { readonly text: string; readonly method: MethodName; readonly dialog: OpenDialog };
+type Opening = { readonly text: string; readonly method: MethodName; readonly dialog: OpenDialog };
+type Control = Opening | { readonly text: string; readonly href: string };
 
-/** The member that the advice is about. */
-type About = MemberName | undefined;
+/** The member that the advice is about. `hasOthers`: it is the first of several with the same failure. */
+type About = (MemberName & { readonly hasOthers?: boolean }) | undefined;
 
 function link(text: string, view: View, find: string | null = null): Control {
   return { text, href: addressOf(view, { options: { find } }) };
 }
 
-function open(text: string, method: MethodName, dialog: OpenDialog): Control {
+function open(text: string, method: MethodName, dialog: OpenDialog): Opening {
   return { text: `${text}…`, method, dialog };
 }
 
@@ -33,8 +32,13 @@ function confirm(
   method: MethodName,
   params: { readonly [name: string]: Json },
   effect: string,
-): Control {
+): Opening {
   return open(text, method, { kind: 'confirm', title: text, method, params, effect });
+}
+
+export function resumeOn(app: string, { fingerprint, label }: MemberName): Opening {
+  const effect = 'The hold that was set on site ends, and hand edits of the files are overwritten.';
+  return confirm(`Resume ${app} on ${label}`, '/grove/resume', { app, on: fingerprint }, effect);
 }
 
 /** A step of the trial that is shown, and of no later one. */
@@ -106,7 +110,7 @@ const controls: { readonly [command: string]: MakeControl } = {
   },
   'grove revert': (args) =>
     args.includes('NAME')
-      ? link('the history', 'history')
+      ? open('Revert one value', '/grove/revert', { kind: 'revert-one', version: args[0] ?? '' })
       : open(revertTitle(revertTarget(args)), '/grove/revert', { kind: 'revert', ...revertTarget(args) }),
   undo: ([seq]) =>
     canUndo(Number(seq))
@@ -147,11 +151,17 @@ const controls: { readonly [command: string]: MakeControl } = {
   retry: (args, about) => {
     const [app, on] = [args.at(-3), args.at(-1) ?? ''];
     const member = memberAt(on, about);
+    // A request names one member or all, and members whose app works ignore it.
+    if (member === about && about.hasOthers) return open('Retry', '/grove/retry', { kind: 'retry', app });
     const text = app === undefined || member === about ? 'Retry' : `Retry ${app} on ${member.label}`;
     return open(text, '/grove/retry', { kind: 'retry', app, member });
   },
   restart: ([app = '', , on = ''], about) =>
-    open('Restart', '/grove/restart', { kind: 'restart', app, member: memberAt(on, about) }),
+    open(about?.hasOthers ? `Restart on ${about.label}` : 'Restart', '/grove/restart', {
+      kind: 'restart',
+      app,
+      member: memberAt(on, about),
+    }),
   diagnose: ([app = ''], member) =>
     member ? open(`Diagnose on ${member.label}`, '/grove/diagnose', { kind: 'diagnose', app, member }) : null,
   'apps fleet': ([app = null]) => ({
@@ -170,12 +180,7 @@ const controls: { readonly [command: string]: MakeControl } = {
   'apps resume': ([app = '', , on], about) =>
     on === undefined
       ? confirm(`Resume ${app}`, '/apps/resume', { app }, 'The app takes changes again.')
-      : confirm(
-          `Resume ${app} on ${about?.label ?? on}`,
-          '/grove/resume',
-          { app, on },
-          'The hold that was set on site ends, and hand edits of the files are overwritten.',
-        ),
+      : resumeOn(app, { fingerprint: on, label: about?.label ?? on }),
   'apps run': ofApp('Run', '/apps/run', 'Its files are written again and its commands run.'),
   'apps install': ofApp('Install', '/apps/install/invoke', 'Its install command runs.'),
   'apps show': ([app]) => link(`Show the app ${app}`, 'node', app),

@@ -25,6 +25,8 @@ export type OpenDialog =
       readonly advised?: { readonly on: string | undefined } | undefined;
     }
   | ({ readonly kind: 'revert' } & RevertTarget)
+  /** `version`: a number, or the beginning of the hash of a version that the grove went on without. */
+  | { readonly kind: 'revert-one'; readonly version: string }
   | { readonly kind: 'groups'; readonly members: readonly Member[]; readonly done?: () => void }
   /** One request, after a question. */
   | {

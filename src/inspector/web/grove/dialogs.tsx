@@ -4,7 +4,7 @@ import type { ComponentType } from 'preact';
 import { succession } from '../data/node.ts';
 import { RollbackDialog } from '../fleet/rollback-dialog.tsx';
 import { DiagnoseDialog, RestartDialog, RetryDialog } from '../fleet/site-dialogs.tsx';
-import { RevertDialog, UndoDialog } from '../history/going-back.tsx';
+import { RevertDialog, RevertOneDialog, UndoDialog } from '../history/going-back.tsx';
 import { AddMachinesDialog } from '../members/add-machines.tsx';
 import { ChooseStandbyDialog } from '../members/choose-standby.tsx';
 import { RevokeDialog } from '../members/dialog-revoke.tsx';
@@ -30,7 +30,12 @@ const aboutStandbys = {
 };
 
 /** These are drawn anew for another target. */
-const goingBack = { undo: UndoDialog, revert: RevertDialog, rollback: RollbackDialog };
+const goingBack = {
+  undo: UndoDialog,
+  revert: RevertDialog,
+  'revert-one': RevertOneDialog,
+  rollback: RollbackDialog,
+};
 
 const dialogs: { readonly [Kind in Exclude<OpenDialog['kind'], 'given'>]: ComponentType<DialogOf<Kind>> } = {
   ...aboutStandbys,

@@ -18,7 +18,7 @@ export function Failure({
   readonly hasDetails: boolean;
 }) {
   const { app, text, cause, cause_seq, way_back, next, actions, trial, members, members_count } = failure;
-  const [first] = members;
+  const first = members[0] && { ...members[0], hasOthers: members_count > 1 };
   const [isOpen, setOpen] = useState(false);
   return (
     <li class="failure bad">
