@@ -204,6 +204,11 @@ export class Machine {
     return cgroupRoots.map((root) => join(root, `${basename(dirname(dirname(this.root)))}-${this.name}`));
   }
 
+  /** The file of the present network namespace, for `nsenter --net`. */
+  get network() {
+    return `/run/netns/${this.name}-${this.#boots}`;
+  }
+
   /** Each start has a new network namespace, so no rule and no connection outlives a reboot. */
   async boot() {
     this.#boots += 1;

@@ -1,6 +1,7 @@
 /** A leader and a site behind two NATs, with a hub between them: services are diagnosed and restarted from the leader. */
 import assert from 'node:assert/strict';
 import { Router, say } from './machines.mjs';
+import { openPage } from './open-page.mjs';
 import { assign } from './storage.mjs';
 
 const password = 'k8Zq-Vw3x-T7pL-9sRd';
@@ -94,4 +95,29 @@ export async function tryOneSite(site, image) {
   await office.run('seedling-ctl set other value --wait --all');
   assert.equal(await restarts(), '2');
   say('a site that is off is named, and restarts the service once when it is back');
+
+  await using browser = await openPage(office, 'apps?open=shop');
+  const { page } = browser;
+  /** @param {string} verb */
+  const press = async (verb) => {
+    await page.getByRole('button', { name: `${verb} shop on clinic-7`, exact: true }).click();
+    await page.locator('dialog [type="submit"]').click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await office.run('seedling-ctl rollout --wait --all');
+    await page.locator('[data-app-line="shop on clinic-7"] .chip.good').waitFor();
+  };
+  const beforePage = await invocation();
+  await press('Restart');
+  assert.notEqual(await invocation(), beforePage);
+  assert.equal(await restarts(), '3');
+  say('Restart on the page makes systemd start the service anew');
+
+  const environment = () => clinic.run('cat /proc/$(systemctl show --value -p MainPID shop)/environ');
+  await clinic.run('seedling-ctl apps hold shop');
+  await office.run('seedling-ctl set shop-password next-Vw3x-T7pL --kind password --on clinic-7');
+  await page.locator('[data-app-line="shop on clinic-7"]').getByText('held', { exact: true }).waitFor();
+  assert.match(await environment(), new RegExp(password));
+  await press('Resume');
+  assert.match(await environment(), /PASSWORD=next-Vw3x-T7pL/);
+  say('Resume on the page ends a hold, and the service runs with the value that waited');
 }
