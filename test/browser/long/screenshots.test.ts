@@ -17,6 +17,7 @@ import {
   startChild,
 } from '../../processes/support.ts';
 import { type Browser, launchBrowser, type PageOptions } from '../browser.ts';
+import { startDemo } from '../demo-page.ts';
 import { simulatedTrace } from '../machines-page.ts';
 import { growGrove } from '../nodes.ts';
 import { shopGrove } from '../shop-grove.ts';
@@ -276,6 +277,16 @@ describe('when a member comes back', () => {
     },
     () => hub,
   );
+});
+
+it('the pictures of the four messages are taken', async () => {
+  const address = await startDemo();
+  for (const look of wantedLooks) {
+    const page = await browser.openAt(address, looks[look]);
+    await page.getByRole('button', { name: 'Four messages' }).click();
+    await page.locator('.event [title*="abort"]').first().waitFor();
+    await save(page, `messages-${look}`);
+  }
 });
 
 it.for(wantedLooks)('the picture trace-%s is taken', async (look) => {
