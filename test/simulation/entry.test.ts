@@ -1,10 +1,12 @@
 /** The public entry of the simulation. `npm run test:npm-package` runs the manual's example from an installed package, with its types. */
+
+import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { simulationExample } from '../../scripts/simulation-example.mjs';
 import { type Simulation, shrink, simulate, type Watched } from '../../src/simulation/index.ts';
 
@@ -76,6 +78,32 @@ it('a throw of `watch` is a violation that does not end the run, and that `shrin
   const watch = ({ params }: Watched) => expect(params.town).toBeUndefined();
   const plan = simulation.plan.slice(-1);
   expect(shrink({ ...simulation, watch })).toEqual({ nodes: 3, seed: 1, behindNat: [1], plan, watch });
+});
+
+it("the manual's rule with a memory is shrunk, and refused if it keeps that memory between runs", () => {
+  const page = readFileSync(new URL('docs/simulation.md', cwd), 'utf8');
+  const input = /^A rule may remember.*?```js\n(.*?)```/ms.exec(page)?.[1] ?? '';
+  const play = (input: string) => spawnSync(process.execPath, ['--input-type=module'], { cwd, input });
+  expect(String(play(input).stdout)).toBe(`${/; \/\/ (\d+)$/m.exec(input)?.[1]}\n`);
+  const forgetsNothing = input.replace(/key = .*/, 'key = node;');
+  expect(String(play(forgetsNothing).stderr)).toContain('whenever its `run` changes');
+});
+
+it('`shrink` throws if its result does not fail again', () => {
+  const simulation: Simulation = { nodes: 2, seed: 1, plan: [{ at: 0, do: 'publish', value: 'hello' }] };
+  const failsThrice = vi.fn(() => failsThrice.mock.calls.length <= 3);
+  expect(() => shrink(simulation, failsThrice)).toThrow('failed differently in two runs');
+});
+
+it('a violation has its time and its node as the plan counts them', () => {
+  const { violations } = simulate({
+    nodes: 3,
+    seed: 1,
+    plan: [{ at: 1_000, do: 'publish', name: 'town', value: 'Nelson', on: 2 }],
+    watch: ({ params, at }) => assert(params.town === undefined, `${at}`),
+  });
+  expect(violations).toMatchObject([{ node: 'n2', planNode: 2, planAt: Number(violations[0]?.detail) }]);
+  expect(Math.floor((violations[0]?.planAt ?? 0) / 1_000)).toBe(1);
 });
 
 it.each([

@@ -5,11 +5,14 @@
 import { errorText } from '../../protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { rounded } from '../world/spread.ts';
+import { versionInTrace } from '../world/trace.ts';
 import type { Check, Violation, World } from '../world/world.ts';
 
-type Watched = ReturnType<typeof holdingOf> & { readonly node: number; readonly at: number };
+type Watched = ReturnType<typeof holdingOf> & Readonly<Record<'node' | 'at' | 'run', number>>;
 
 const violationsMax = 20;
+/** Counts for the whole process, because one rule may serve `simulate`, `shrink` and a loop over seeds. */
+let runsCount = 0;
 
 export class OwnRule implements Check {
   readonly name = 'watch';
@@ -17,6 +20,7 @@ export class OwnRule implements Check {
   readonly #watch: (watched: Watched) => void;
   /** The values that `watch` saw last, as text. */
   readonly #shown = new Map<SimulatedNode, string>();
+  readonly #run = ++runsCount;
   #planBeganAt: number | null = null;
 
   constructor(watch: (watched: Watched) => void) {
@@ -39,14 +43,16 @@ export class OwnRule implements Check {
     const values = JSON.stringify(holding.params);
     if (this.#shown.get(node) === values) return;
     this.#shown.set(node, values);
+    const planAt = rounded(time.now - this.#planBeganAt);
     try {
-      this.#watch({ node: node.number, at: rounded(time.now - this.#planBeganAt), ...holding });
+      this.#watch({ node: node.number, at: planAt, run: this.#run, ...holding });
     } catch (error) {
       if (this.violations.length === violationsMax) return;
       const place = { node: node.name, at: time.now };
       const detail = errorText(error);
       this.violations.push({ check: this.name, ...place, step: time.steps, detail });
-      trace.add({ ...place, event: 'violation', detail: `${this.name}: ${detail}` });
+      const cause = { plan_at: planAt, ...(node.onDisk && { version: versionInTrace(node.onDisk) }) };
+      trace.add({ ...place, event: 'violation', detail: `${this.name}: ${detail}`, ...cause });
     }
   }
 }

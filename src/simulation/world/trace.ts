@@ -20,6 +20,14 @@ export interface TraceRecord {
   readonly after?: string;
   /** The actor that sent the event. Absent for a request from outside the actors. */
   readonly from?: string;
+  /** For a violation of a user's rule: its time as the plan counts it, and the node's version, as its record `stored` names it. */
+  readonly plan_at?: number;
+  readonly version?: string;
+}
+
+/** The hash tells apart two leaders' versions with one number. */
+export function versionInTrace({ seq, hash }: { readonly seq: number; readonly hash: string }): string {
+  return `seq=${seq} hash=${hash.slice(0, 8)}`;
 }
 
 /** A longer trace keeps its newest records. */
