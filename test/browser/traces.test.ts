@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { describe, expect, vi } from 'vitest';
+import { simulate } from '../../src/simulation/index.ts';
 import { serveTraceFile } from '../inspector/served-trace.ts';
 import { seriousFindings } from './axe.ts';
 import { eventWords, recordMarks, simulatedTrace } from './machines-page.ts';
@@ -129,6 +130,47 @@ describe('a trace of a simulation', () => {
 });
 
 describe('the page over a trace', () => {
+  it("leads from a rule's violation to its version, shows a crashed node as ended, and keeps its filter", async ({
+    place,
+    browser,
+  }) => {
+    const played = simulate({
+      nodes: 3,
+      seed: 1,
+      plan: [
+        { at: 0, do: 'crash', node: 1 },
+        { at: 1_000, do: 'publish', name: 'town', value: 'Nelson', on: 2 },
+      ],
+      watch: ({ params }) => expect(params.town).toBeUndefined(),
+    });
+    const traceFile = join(place.path, 'run.jsonl');
+    writeFileSync(traceFile, played.trace);
+    const served = await serveTraceFile(traceFile);
+    try {
+      const page = await browser.openAt(served.signInUrl);
+      const picked = () => page.locator('.event.picked').evaluateAll(eventWords);
+      await page.getByText(/^The rule failed at 1,0[\d.]+ ms of the plan/).waitFor();
+      await page.getByRole('button', { name: 'Show version 2' }).click();
+      await expect.poll(picked).toEqual([expect.stringMatching(/n0.*: stored seq=2/)]);
+
+      const crashed = page.locator('.tree > li', { has: page.locator('[data-actor="n1"]') });
+      await crashed.getByText(/^\d+ ended$/).click();
+      await crashed.locator('[data-actor="applier"]').click();
+      await page.locator('.panel-state.is-unknown', { hasText: 'ended' }).waitFor();
+      expect(await crashed.locator('.is-busy').count()).toBe(0);
+
+      await page.getByRole('link', { name: 'Events', exact: true }).click();
+      await page.getByLabel('Event type contains').fill('hello');
+      const moment = await page.locator('.moment').textContent();
+      await page.reload();
+      await expect.poll(() => page.getByLabel('Event type contains').inputValue()).toBe('hello');
+      expect(await page.locator('.moment').textContent()).toBe(moment);
+    } finally {
+      await browser.closePages();
+      await served.close();
+    }
+  });
+
   it('shows the trace at once, and nothing that would need a node', async ({ place, browser }) => {
     const traceFile = join(place.path, 'run.jsonl');
     writeFileSync(traceFile, trace);

@@ -13,6 +13,7 @@ import { withLabels } from './named-peers.ts';
 import { cursor, filter, follow, haltedAt, lookAt, useTimeline } from './selection.ts';
 import { openFilter, type Row, SequenceRows } from './sequence-model.ts';
 import { SequenceTools, Subjects } from './sequence-tools.tsx';
+import { ViolationCause } from './violation-cause.tsx';
 
 /** A screen full of rows is costly to paint, and nobody reads rows that change faster. */
 const drawEveryMs = 300;
@@ -119,6 +120,7 @@ export function SequenceView() {
           </ScrollBox>
         )}
         {picked !== null && timeline.isPast(picked.n) && hasNoFields(picked) && <NotRecorded />}
+        {picked !== null && !timeline.isLive && <ViolationCause timeline={timeline} row={picked} />}
       </section>
     </section>
   );

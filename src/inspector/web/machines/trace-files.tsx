@@ -11,15 +11,23 @@ import { Icon } from '../parts/icon.tsx';
 import { sentence } from '../parts/sentence.tsx';
 import { forgetTrace, keepTrace, keptTrace } from './kept-trace.ts';
 import { isEvent, lastPublishOf, readTrace, traceBytesMax } from './read-trace.ts';
-import { cursor, lookAt, openTimeline, timeline } from './selection.ts';
+import { cursor, filter, lookAt, openTimeline, timeline } from './selection.ts';
+import type { SequenceFilter } from './sequence-model.ts';
 
 /** A dragged file is over the view. */
 export const isDropping = signal(false);
 
-/** Names the open trace in the tab's storage, which keeps its moment. */
+/** The moment belongs to its filter: another filter may hide that row, and then shows an earlier one. */
+interface KeptView {
+  readonly moment: number | null;
+  readonly filter: SequenceFilter;
+}
+
+/** Names the open trace in the tab's storage, which keeps its `KeptView`. */
 let shownKey = '';
 addEventListener('pagehide', () => {
-  if (!timeline.value.isLive) sessionStorage.setItem(shownKey, JSON.stringify(cursor.value));
+  const view: KeptView = { moment: cursor.value, filter: filter.value };
+  if (!timeline.value.isLive) sessionStorage.setItem(shownKey, JSON.stringify(view));
 });
 /** The name of the file that was open before a reload, if the browser has not kept its text. */
 const lostFile = signal<string | null>(null);
@@ -57,13 +65,16 @@ async function openTrace(text: string, title: string, isNew: boolean): Promise<v
   const first = [...read.timeline.actors.values()].find(({ machine }) => machine !== null);
   const subject =
     read.timeline.entries.find((entry) => isEvent(entry, 'violation')) ?? lastPublishOf(read.timeline);
-  const key = `grove-trace ${title} ${text.length}`;
-  const kept = isNew ? null : sessionStorage.getItem(key);
+  const key = `grove-trace-view ${title} ${text.length}`;
+  const kept: KeptView | null = isNew ? null : JSON.parse(sessionStorage.getItem(key) ?? 'null');
   const address = location.hash;
   openTimeline(read.timeline, subject === undefined && kept === null ? first : undefined);
-  // After a reload the address still names the chart, and the tab has kept the moment.
-  if (kept !== null) location.hash = address;
-  const moment = kept === null ? subject?.n : (JSON.parse(kept) as number | null);
+  // After a reload the address still names the chart, and the tab has kept the rest.
+  if (kept !== null) {
+    location.hash = address;
+    filter.value = kept.filter;
+  }
+  const moment = kept === null ? subject?.n : kept.moment;
   if (moment != null) lookAt(moment);
   shownKey = key;
   if (isNew) lostFile.value = null;
