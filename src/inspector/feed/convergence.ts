@@ -87,6 +87,8 @@ export class Convergence {
     if (seq <= before) return;
     if (this.#held.size >= heldMax) this.#held.clear();
     this.#held.set(linkId, seq);
+    // Without a grove this node has no version, so an old one would look new, and its delay would last until the next join.
+    if (this.#ownSeq === 0) return;
     const isTimely = (publish: Seen) => publish.at === null || (leads && before > 0 && before < publish.seq);
     // The version in a new link's first hello counts as news only if it is newer than ours.
     this.#note(fingerprint, seq, seq > Math.max(this.#newest(), this.#ownSeq), isTimely);
