@@ -16,7 +16,8 @@ interface Following {
   readonly signal: AbortSignal | undefined;
   reconnect(): Promise<OperatorClient>;
   onEvent(event: EventLine): void;
-  onSubscribed?(): void;
+  /** `after` is the id after which the events begin. */
+  onSubscribed?(after: string): void;
   onLost?(error: OperatorError): void;
 }
 
@@ -48,7 +49,7 @@ export async function followEvents(first: OperatorClient, following: Following):
     if (!answer.ok) return answer;
     const subscription = answer.value;
     since ??= subscription.since;
-    following.onSubscribed?.();
+    following.onSubscribed?.(subscription.since);
     if (signal?.aborted) subscription.close();
     signal?.addEventListener('abort', subscription.close);
     await Promise.race([subscription.ended, connection.closed]);

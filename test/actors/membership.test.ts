@@ -281,6 +281,7 @@ describe('leaving a grove', () => {
       reason: {
         code: 'operation_in_progress',
         message: 'the node stopped leading before this was published: nothing changed',
+        details: { is_leader_changing: true },
       },
     });
   });

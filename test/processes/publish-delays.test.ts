@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
 import type { FeedFrame, Publish } from '../../src/inspector/contract.ts';
-import { openFeed, pageOf, signIn } from '../inspector/http.ts';
+import { type Feed, openFeed, pageOf, signIn } from '../inspector/http.ts';
 import { createPlace, type Daemon } from './support.ts';
 
 const inspected = { argv: ['--inspect', '127.0.0.1:0'] };
@@ -11,7 +11,7 @@ const portOf = (address = '') => Number(address.split(':').at(-1));
 
 async function publishesOf({ dataDir }: Daemon): Promise<readonly Publish[]> {
   const page = pageOf(dataDir);
-  const feed = await openFeed<FeedFrame>(page, { ...(await signIn(page)), origin: page.origin });
+  const feed: Feed<FeedFrame> = await openFeed(page, { ...(await signIn(page)), origin: page.origin });
   feed.say({ type: 'subscribe', channel: 'convergence' });
   const frame = await feed.frame(({ type }) => type === 'convergence');
   feed.close();

@@ -3,9 +3,12 @@
  * grove, because a former leader still answers most reads, with a member's view.
  */
 import type { AnswerOf, MethodName } from '../../daemon/methods/index.ts';
-import { OperatorError, unlessAborted } from '../../operator/index.ts';
+import { pause, unlessAborted } from '../../operator/index.ts';
+import { handOverMs } from '../../protocol/index.ts';
 import { plainFingerprint } from '../../text/index.ts';
-import { type ClientTarget, type Dial, dialOf } from './dial-target.ts';
+import { type ClientTarget, dialOf } from './dial-target.ts';
+import { type EventSource, eventsOfLeader, eventsOfNode } from './event-source.ts';
+import { type Host, LeaderSearch } from './leader-search.ts';
 import { SharedLine } from './shared-line.ts';
 
 /** The nodes that may lead. Each must have authorised the key. */
@@ -15,21 +18,16 @@ export interface ClientHosts {
 }
 
 export interface Route extends Pick<SharedLine, 'connect' | 'request' | 'renew' | 'close'> {
-  /** Dials the one node whose events the client reads. Ids of events mean nothing on another node. */
-  readonly dialFirst: Dial;
+  /** Each stream of events has a source of its own. */
+  eventSource(): EventSource;
 }
 
-interface Host {
-  readonly fingerprint: string;
-  readonly dial: Dial;
-  readonly line: SharedLine;
-}
+type Asked = Parameters<SharedLine['request']>;
+type Answer = Awaited<ReturnType<SharedLine['request']>>;
 
-interface Found {
-  readonly host: Host;
-  /** As that host knows it. Null for a node that is in no grove. */
-  readonly leader: string | null;
-}
+/** A hand-over that takes longer has failed, and the former leader may then take it back. */
+const resendMsMax = handOverMs;
+const resendPauseMsMax = 1_000;
 
 /** The methods below `/grove` that concern the node that is asked, and not its grove. */
 const methodsOfOneMember: readonly string[] = [
@@ -50,46 +48,60 @@ const methodsOfOneMember: readonly string[] = [
 
 export function routeOf(target: ClientTarget | ClientHosts): Route {
   if (!('hosts' in Object(target))) {
-    const dialFirst = dialOf(target as ClientTarget);
-    return Object.assign(new SharedLine(dialFirst), { dialFirst });
+    const dial = dialOf(target as ClientTarget);
+    return Object.assign(new SharedLine(dial), { eventSource: () => eventsOfNode(dial) });
   }
   const hosts = hostsOf(target as ClientHosts);
-  const [first] = hosts;
-  /** The host that the last search chose. It is asked first, so that a host that is off delays only one request. */
-  let chosen = first;
-  let finding: Promise<Found> | null = null;
-  const find = () => {
-    finding ??= findLeader([...new Set([chosen, ...hosts])]).finally(() => {
-      finding = null;
-    });
-    return finding.then((found) => {
-      chosen = found.host;
-      return found;
-    });
-  };
-  return {
-    dialFirst: first.dial,
-    connect: async () => void (await find()),
-    renew: () => chosen.line.renew(),
-    async close() {
-      await Promise.allSettled([finding]);
-      await Promise.all(hosts.map(({ line }) => line.close()));
-    },
-    async request(...asked) {
-      const [method, , , signal] = asked;
-      if (isAboutOneNode(method)) return first.line.request(...asked);
-      const listed = (named: unknown) => hosts.find(({ fingerprint }) => fingerprint === named);
-      const { host, leader } = await unlessAborted(signal, 'unreachable', find);
-      // Only the leader knows the tokens: a member would answer with an empty list.
-      const asking = (method === '/grove/token/list' && listed(leader)) || host;
-      const answer = await asking.line.request(...asked);
-      // A refusal or a read has changed nothing, so it is safe to repeat on the leader. Redirect only once: two nodes may name each other as leader.
+  const search = new LeaderSearch(hosts);
+  const listed = (named: unknown) => hosts.find(({ fingerprint }) => fingerprint === named);
+
+  async function askLeader(...asked: Asked): Promise<Answer> {
+    const [method, , , signal] = asked;
+    const ask = async (host: Host) => {
+      const answer = await host.line.request(...asked);
+      search.noteAnswer(host);
+      return answer;
+    };
+    const { host, leader } = await unlessAborted(signal, 'unreachable', () => search.find());
+    // Only the leader knows the tokens: a member would answer with an empty list.
+    let answer = await ask((method === '/grove/token/list' && listed(leader)) || host);
+    // A refusal or a read has changed nothing, so it is safe to repeat on the leader. The leader may change once more
+    // meanwhile. After that the answer stands, because two nodes may name each other as leader.
+    for (let redirects = 0; redirects < 2; redirects += 1) {
       const named = listed(
         answer.ok ? leaderMissedBy(method, answer.value) : answer.reason.details?.leader_fp,
       );
-      return named?.line.request(...asked) ?? answer;
+      if (named === undefined) break;
+      answer = await ask(named);
+    }
+    return answer;
+  }
+
+  return {
+    eventSource: () => eventsOfLeader(hosts, search),
+    connect: async () => void (await search.find()),
+    renew: () => search.chosen.line.renew(),
+    async close() {
+      await search.ended();
+      await Promise.all(hosts.map(({ line }) => line.close()));
     },
+    request: (...asked) =>
+      isAboutOneNode(asked[0])
+        ? hosts[0].line.request(...asked)
+        : outlastHandOver(() => askLeader(...asked), asked[3]),
   };
+}
+
+// i[impl client.hand-over]
+/** Sends a request again for as long as it is refused because the leader is changing. Such a request has published nothing. */
+async function outlastHandOver(send: () => Promise<Answer>, signal?: AbortSignal): Promise<Answer> {
+  const deadline = performance.now() + resendMsMax;
+  for (let pauseMs = 20; ; pauseMs = Math.min(2 * pauseMs, resendPauseMsMax)) {
+    const answer = await send();
+    if (answer.ok || answer.reason.details?.is_leader_changing !== true) return answer;
+    await pause(pauseMs, signal);
+    if (signal?.aborted || performance.now() > deadline) return answer;
+  }
 }
 
 /** A wait needs the leader's view of a rollout, also when the leader restarts, or has changed a moment ago. */
@@ -114,28 +126,4 @@ function hostsOf({ hosts, ...shared }: ClientHosts): readonly [Host, ...Host[]] 
   });
   if (first === undefined) throw new TypeError('hosts is empty');
   return [first, ...others];
-}
-
-/** Finds the leader if it is listed and answers. Otherwise it settles for a member. */
-async function findLeader(hosts: readonly Host[]): Promise<Found> {
-  let untried = hosts;
-  let found: Found | undefined;
-  const errors: OperatorError[] = [];
-  for (let host = untried[0]; host !== undefined; host = untried[0]) {
-    untried = untried.slice(1);
-    try {
-      const answer = await host.line.request('/grove/standby/list');
-      const leader = answer.ok ? (answer.value as AnswerOf<'/grove/standby/list'>).leader.fingerprint : null;
-      if (leader === host.fingerprint) return { host, leader };
-      if (!found?.leader) found = { host, leader };
-      if (leader !== null) untried = untried.filter(({ fingerprint }) => fingerprint === leader);
-    } catch (error) {
-      if (!(error instanceof OperatorError)) throw error;
-      errors.push(error);
-    }
-  }
-  if (found !== undefined) return found;
-  // Prefer the error of a refused key or a changed host key, which is more useful than "unreachable". The program's own request was not sent.
-  const telling = errors.find(({ failure }) => !['unreachable', 'lost', 'bad_answer'].includes(failure));
-  throw telling ?? new OperatorError('unreachable', errors.map(({ message }) => message).join('; '));
 }

@@ -6,10 +6,12 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import * as z from 'zod';
 import { dialOf } from '../../../src/cli/library/dial-target.ts';
 import { connect } from '../../../src/cli/library/index.ts';
+import { type Host, LeaderSearch } from '../../../src/cli/library/leader-search.ts';
 import { SharedLine } from '../../../src/cli/library/shared-line.ts';
 import { methods } from '../../../src/daemon/methods/index.ts';
 import { readTrial } from '../../../src/deploy/operate/changes/trial-steps.ts';
 import { operatorAlpn } from '../../../src/operator/alpn.ts';
+import { OperatorError } from '../../../src/operator/index.ts';
 import { closeCodes } from '../../../src/protocol/index.ts';
 import { CarriedConnection } from '../../../src/transport/connection.ts';
 import { codesOf, groveOf, type OperatedNode, payloadOf, restarted } from '../secret-nodes.ts';
@@ -95,6 +97,58 @@ it('passes over a host that is off and follows a hand-over, but asks only the fi
   const later = await clientOf({ hosts, key });
   expect(await later.request(...motd('again'))).toMatchObject({ value: { seq: expect.any(Number) } });
   expect(await later.request('/apps/list')).toMatchObject({ reason: { code: 'unreachable' } });
+});
+
+// i[verify client.hand-over] i[verify client.events]
+it('publishes each change once during a hand-over, and reads the events of the new leader after a gap', async () => {
+  const [leader, shop] = (await groveOf('shop')) as [OperatedNode, OperatedNode];
+  const target = await hostsOf([leader, shop]);
+  const client = await clientOf(target);
+  const events = (await client.events())[Symbol.asyncIterator]();
+  await client.request(...motd('before'));
+  const { id: since } = (await events.next()).value;
+
+  const handOver = client.request('/grove/hand-over', { member: 'shop' });
+  const names = Array.from({ length: 8 }, (_, index) => `value-${index}`);
+  const answers = await Promise.all(
+    names.map((name) => client.request('/grove/params/set', { name, value: 'set' })),
+  );
+  expect([await handOver, ...answers].filter(({ ok }) => !ok)).toEqual([]);
+  expect(payloadOf(shop).params.map(({ name }) => name)).toEqual(['motd', ...names]);
+
+  const trial = { try_on: ['office'], bake_secs: 1, accept: ['unwatched'] };
+  await client.request('/grove/params/set', { ...motd('tried')[1], ...trial });
+  const resumed = await (await clientOf(target)).events({ since });
+  for (const stream of [{ [Symbol.asyncIterator]: () => events }, resumed]) {
+    const types: string[] = [];
+    for await (const { type } of stream) if (types.push(type) && type.includes('trial')) break;
+    expect(types.filter((type) => type === 'gap')).toHaveLength(1);
+  }
+});
+
+it('finds the new leader behind a member that names the silent former one, and asks that one only once', async () => {
+  const asked: string[] = [];
+  const leaders = new Map([
+    ['cut-off', 'former'],
+    ['standby', 'former'],
+  ]);
+  const hostOf = (fingerprint: string) => {
+    const request = async () => {
+      asked.push(fingerprint);
+      if (!leaders.has(fingerprint)) throw new OperatorError('unreachable', 'no answer');
+      return { ok: true, value: { leader: { fingerprint: leaders.get(fingerprint) } } };
+    };
+    return { fingerprint, line: { request } } as unknown as Host;
+  };
+  const search = new LeaderSearch([hostOf('cut-off'), hostOf('standby'), hostOf('former')]);
+  expect(await search.find()).toMatchObject({ host: { fingerprint: 'cut-off' }, leader: 'former' });
+  leaders.set('standby', 'standby');
+  expect(await search.find()).toMatchObject({ host: { fingerprint: 'standby' }, leader: 'standby' });
+  expect(asked).toEqual(['cut-off', 'former', 'standby', 'cut-off', 'standby']);
+
+  leaders.clear();
+  leaders.set('former', 'former');
+  expect(await search.find()).toMatchObject({ host: { fingerprint: 'former' } });
 });
 
 it('lets the first host leave its grove, and not the leader', async () => {
