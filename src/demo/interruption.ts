@@ -1,4 +1,5 @@
 /** Detects reasons to end the demo: a signal, a closed output, an uncaught error, or the end of npm. */
+import { ignoreLogSignals } from '../files/index.ts';
 import { Interrupted } from './demo-error.ts';
 
 const signals = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;
@@ -18,6 +19,7 @@ export function watchForInterruption(ended: (reason: unknown) => void): void {
     firstMs = nowMs;
     ended(new Interrupted(exitCode));
   }
+  ignoreLogSignals();
   for (const [name, exitCode] of Object.entries(signals)) process.on(name, () => interrupt(exitCode));
   process.stdout.on('error', () => ended(new Interrupted(0)));
   process.on('uncaughtException', ended);

@@ -269,6 +269,7 @@ describe.runIf(process.getuid?.() === 0)("a root app's file in a service's direc
     child.send({ method: 'remove', path: target, knownSeal: null });
     await once(child, 'message');
     child.kill('SIGUSR1');
+    child.kill('SIGUSR2');
     child.send('copy');
     await once(child, 'message');
     child.disconnect();
