@@ -80,7 +80,7 @@ export async function tryRestore(site, image, repository) {
   for (const app of ['allow-run', 'postgresql', 'shop', 'backup'])
     await office.run(`seedling-ctl apps deploy ${app}.yaml --on clinics --timeout 9m`);
   const unchecked = await snapshots();
-  await office.run('rm backup.yaml; seedling-ctl apps new backup --from backup');
+  await office.run('rm backup.yaml backup.restic.sh; seedling-ctl apps new backup --from backup');
   office.write(
     'backup.yaml',
     office
