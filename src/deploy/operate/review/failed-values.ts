@@ -141,7 +141,7 @@ export function failedInForce({ node, before, after }: Review): Objections {
     );
 }
 
-/** For going back: the failed releases that the change puts back. A trial may try any release. */
+/** The failed releases that an undo or a rollback puts back. A trial may try any release. */
 export async function failedReleases({ node, wanted, edit, before }: Review): Promise<Objections> {
   if (wanted.kind === 'settings' && wanted.tryOn !== undefined) return [];
   const restored = (edit.set ?? []).filter(({ kind }) => kind === 'app');
@@ -155,9 +155,10 @@ export async function failedReleases({ node, wanted, edit, before }: Review): Pr
     for (const place of values) {
       const release = failed.find(({ digest }) => digest === definitionIn(before, place.value)?.digest);
       if (release === undefined) continue;
-      // A failure at another place says nothing against a release that has worked here.
+      // For a rollback, a failure at another place says nothing against a release that has worked here.
       const { entries } = scopeReleasesAt(releaseLog, app, before, place.on);
-      if (entries.find(({ digest }) => digest === release.digest)?.standing === 'worked') continue;
+      const { standing } = entries.find(({ digest }) => digest === release.digest) ?? {};
+      if (edit.isRollback && standing === 'worked') continue;
       const failures = `${releaseTitle(release)} of ${app} has failed before`;
       const rollback = ctlStep('apps rollback', app, ...levelArguments(before, place));
       const remedy = say`Go back to a good release with ${rollback}, or try this one again with --try-on`;

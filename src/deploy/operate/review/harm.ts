@@ -30,7 +30,7 @@ import { appSignersName, isJudgedByPattern } from '../../apps/rules/index.ts';
 import { isRequiredBy, signedParams } from '../fleet/empty-values.ts';
 import { takersOf } from '../fleet/followers.ts';
 import { groveSigners } from '../fleet/grove-signers.ts';
-import { changedNamesOf, mayMoveApps, type Review, type Verdict } from './review.ts';
+import { changedNamesOf, mayMoveApps, type Review, type Verdict, waysBack } from './review.ts';
 import { afterReports, refuseSigner } from './untrusted-signer.ts';
 
 /** Secrets that are empty, ciphertext or a placeholder. A renamed group only takes its secrets along. */
@@ -170,7 +170,7 @@ function refuseUntrusted(review: Review): Objections {
   return [...getting].map(([value, { name, members }]) => {
     const read = readSignedApp(value);
     // A machine that trusts no signing key is still being set up, and will accept its apps once it trusts a key.
-    const isSetUp = way === 'history' || members.some(({ state }) => state !== 'none');
+    const isSetUp = waysBack.includes(way) || members.some(({ state }) => state !== 'none');
     return read.ok && isSetUp ? refuseSigner(name, read.value.signer, { ...known.value, members }) : null;
   });
 }

@@ -34,7 +34,7 @@ import {
 import { type AppDefinition, type Finding, isCarriedPackage, readPackage } from '../../apps/rules/index.ts';
 import type { DeployNode } from '../../method.ts';
 import { groveSigners } from '../fleet/grove-signers.ts';
-import { mayMoveApps, type Review, type Verdict } from './review.ts';
+import { mayMoveApps, type Review, type Verdict, waysBack } from './review.ts';
 import { stepsAfterGap } from './steps-after-gap.ts';
 
 /** Most trials end within the first page. */
@@ -132,7 +132,7 @@ export async function keptData(review: Review): Promise<readonly Verdict[]> {
       );
     const lost = ({ message }: Finding) => guarded('kept-data', { loss: message });
     const owned = ({ message }: Finding) => guarded('changed-owner', { lines: message });
-    if (way !== 'history' && way !== 'abort') return said(droppedKeepWarnings).map(lost);
+    if (!waysBack.includes(way) && way !== 'abort') return said(droppedKeepWarnings).map(lost);
     return [
       ...said(dataLosses).map((one): Verdict => ({ ...one, risk: 'kept-data', objection: lost(one) })),
       ...said(ownerWarnings).map((one): Verdict => ({ ...one, risk: 'other', objection: owned(one) })),

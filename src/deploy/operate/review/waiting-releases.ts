@@ -29,7 +29,7 @@ import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import { definitionOutcome, downFrom, type JudgedMember, revertTogether, troublesOf } from '../../rules.ts';
 import { effectReader } from '../fleet/version-effects.ts';
 import { stepBack } from '../words/app-advice.ts';
-import type { Review } from './review.ts';
+import { type Review, waysBack } from './review.ts';
 
 type Assigned = ReturnType<typeof assignedApps>;
 
@@ -120,7 +120,7 @@ async function isFreed(
   const isUnheard = (name: string) => releaseIn(reported, name) !== releaseIn(before, name);
   if (releaseIn(next, app) === releaseIn(before, app)) return false;
   // A command or a file goes back only if it names the running release. Any other release is a fix, and the later app keeps waiting for it.
-  if (way !== 'history' && releaseIn(next, app) !== running(app)) return false;
+  if (!waysBack.includes(way) && releaseIn(next, app) !== running(app)) return false;
   if (!isUnheard(app) && troublesOf(report, app).length === 0) return false;
   if (!isUnheard(waiting)) {
     const outcome = definitionOutcome(
