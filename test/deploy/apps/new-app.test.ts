@@ -73,6 +73,18 @@ describe('apps new', () => {
     },
   );
 
+  it("gives each group's copy of follow-socket its own socket and files", async () => {
+    for (const group of ['till', 'www-data']) {
+      await create(`follow-${group}`, '--from', 'follow-socket');
+      const text = read(`follow-${group}.yaml`);
+      expect(text).not.toContain('shop');
+      expect(parse(text).render.map(({ target }: { target: string }) => target)).toEqual([
+        `/etc/systemd/system/seedling-follow@${group}.socket.d/secrets.conf`,
+        `/etc/systemd/system/seedlingd.service.d/follow-${group}.conf`,
+      ]);
+    }
+  });
+
   it('gives apps with long names different accounts that systemd can make', async () => {
     const accounts = new Set();
     for (const app of ['a', 'b'].map((end) => end.padStart(54, 'x'))) {
