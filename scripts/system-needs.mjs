@@ -30,6 +30,8 @@ const needs = [
   { name: 'shellcheck', packages: 'shellcheck' },
   { name: 'restic', packages: 'restic' },
   { name: 'jq', packages: 'jq' },
+  { name: 'go', packages: 'golang-go' },
+  { name: 'nc.openbsd', packages: 'netcat-openbsd' },
   { name: 'apt-cache', packages: 'apt' },
   { name: 'cc', packages: 'gcc libc6-dev' },
   { name: 'git', packages: 'git' },

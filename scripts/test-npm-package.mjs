@@ -20,7 +20,7 @@ import { simulationExample } from './simulation-example.mjs';
 
 const usage = `npm run test:npm-package -- [--npm 12]... [PART...]
   --npm 12     the release of npm for the installations (default: 11 and 12)
-  file         installs the file of npm pack into a project, and runs the test of docs/simulation.md there
+  file         installs the file of npm pack into a project, and runs the test of docs/simulation.md and the follower of docs/following.md there
   git          installs a git URL into a project
   global       installs the programs alone
   cure         removes SQLite's binaries, and runs the command that the error names
@@ -94,6 +94,30 @@ function tryFile(user) {
   run(user, 'npm install --ignore-scripts typescript @types/node@26');
   run(user, 'tsc --strict --module nodenext --types node gossip.test.mts');
   assert.match(run(user, 'node --test --test-reporter=tap gossip.test.mjs'), /^# pass 1$/m);
+  checkFollower(user);
+}
+
+/**
+ * Compiles the guide's follower, and runs it beside the package's own daemon until it has its values.
+ *
+ * @param {User} user
+ */
+function checkFollower(user) {
+  const program = new PageBlocks('docs/following.md').takeAfter('// till.mjs\n');
+  const own = program.replace('/run/seedling-follow/shop/socket', join(user.cwd, 'socket'));
+  writeFileSync(join(user.cwd, 'till.mts'), `${own}await Promise.all([database.stop(), flags.stop()]);`);
+  run(user, 'tsc --strict --module nodenext --types node till.mts');
+  const printed = run(
+    user,
+    `export SEEDLING_DATA_DIR=$PWD/followed; mkfifo ready
+    seedlingd --listen 127.0.0.1:0 --follow-socket "$PWD/socket:db-password" >ready &
+    trap "kill $!; wait" EXIT
+    read -r line <ready
+    { seedling-ctl init; seedling-ctl set flag-checkout on
+      printf k8Zq-Vw3x | seedling-ctl set db-password - --kind password --for-all; } >&2
+    timeout 60 node till.mjs`,
+  );
+  assert.equal(printed, 'password: 9 characters\ncheckout: on');
 }
 
 /** @param {User} user */

@@ -52,6 +52,8 @@ export async function tryReadme(site, image) {
   // `embedding.test.ts` runs the two programs.
   page.takeAfter('import { startNode }');
   page.takeAfter('import assert');
+  // `following.test.ts` sends these lines.
+  page.takeAfter('→ ');
   page.assertAllTaken();
   say("nginx on a site serves the README's app, and a release without its first page is undone");
 }

@@ -72,6 +72,7 @@ const manual = pathsLike(
     'deploying',
     'example-repository',
     'files',
+    'following',
     'inspector',
     'install',
     'monitoring',
