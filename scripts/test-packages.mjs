@@ -24,6 +24,7 @@ import { tryDeclared } from './package-tests/declared.mjs';
 import { tryFiles } from './package-tests/files.mjs';
 import { tryFirewall } from './package-tests/firewall.mjs';
 import { tryFirstHour } from './package-tests/first-hour.mjs';
+import { followModules, followPackages, tryFollowing } from './package-tests/following.mjs';
 import { livePackages, tryGoingLive } from './package-tests/going-live.mjs';
 import { tryInstallPage } from './package-tests/install-page.mjs';
 import { tryListedValues } from './package-tests/listed-values.mjs';
@@ -65,6 +66,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   lists            the recipes for an exporter and for users, with broken versions on trial
   roles            six recipes on one machine, with PostgreSQL and a backup; apt's locks, and a vendor's package
   order            PostgreSQL and its client through rotations, releases, a hold and a rollback, with the seconds of failed logins
+  follow           docs/following.md behind NAT: Python, Node and a container through a rotation, a bad flag and upgrades of Grove
   units            a unit that an app writes and retires, a failing helper, power cuts in prepare
   service-log      releases that fail in each step show their own cause, and no line of the running release
   declared         packages with real apt on its bad days, a proxy, and the undo of enable
@@ -107,6 +109,7 @@ const allParts = [
   'lists',
   'roles',
   'order',
+  'follow',
   'units',
   'service-log',
   'declared',
@@ -161,6 +164,7 @@ const cleanDebian = cacheOf(included);
 const rolesRepository = cacheOf([included, ...rolesPackages].join());
 const aptRepository = cacheOf([included, ...aptPackages].join());
 const realRepository = cacheOf([included, ...realPackages].join());
+const followRepository = cacheOf([included, ...followPackages].join());
 const liveRepository = cacheOf([included, ...livePackages].join());
 const webRepository = cacheOf([included, ...webPackages].join());
 
@@ -204,27 +208,24 @@ async function prepare() {
     });
     renameSync(unfinished, cleanDebian);
   }
-  if (
-    ['roles', 'order', 'windows', 'run', 'restore'].some((part) => parts.includes(part)) &&
-    !existsSync(rolesRepository)
-  )
-    fetchRepository(rolesRepository, cleanDebian, rolesPackages);
-  if (parts.includes('real') && !existsSync(realRepository))
-    fetchRepository(realRepository, cleanDebian, realPackages);
-  if (parts.some((part) => part in webParts) && !existsSync(webRepository))
-    fetchRepository(webRepository, cleanDebian, webPackages);
-  if (
-    ['first-hour', 'going-live', 'one-off'].some((part) => parts.includes(part)) &&
-    !existsSync(liveRepository)
-  )
-    fetchRepository(liveRepository, cleanDebian, livePackages);
-  if (parts.includes('apt') && !existsSync(aptRepository))
-    fetchRepository(aptRepository, cleanDebian, aptPackages);
+  /** @type {readonly [directory: string, packages: readonly string[], users: readonly string[]][]} */
+  const repositories = [
+    [rolesRepository, rolesPackages, ['roles', 'order', 'windows', 'run', 'restore']],
+    [realRepository, realPackages, ['real']],
+    [followRepository, followPackages, ['follow']],
+    [webRepository, webPackages, Object.keys(webParts)],
+    [liveRepository, livePackages, ['first-hour', 'going-live', 'one-off']],
+    [aptRepository, aptPackages, ['apt']],
+  ];
+  for (const [directory, packages, users] of repositories)
+    if (users.some((part) => parts.includes(part)) && !existsSync(directory))
+      fetchRepository(directory, cleanDebian, packages);
   // Not /tmp, which may be in memory.
   const out = mkdtempSync('/var/tmp/grove-packages-');
   try {
     if (options.packages === undefined) await buildPackages(out, hasArm ? ['x64', 'arm64'] : ['x64']);
     if (parts.includes('real') || parts.includes('first-hour')) fetchModules(out, realModules);
+    if (parts.includes('follow')) fetchModules(out, followModules);
     if (parts.includes('web-releases')) fetchModules(out, webModules);
     const own = ['--net', '--mount', '--mount-proc', '--pid', '--fork', '--kill-child'];
     const again = [
@@ -287,6 +288,7 @@ async function test(out) {
     lists: () => tryListedValues(site, image),
     roles: () => tryRoles(site, image, rolesRepository),
     order: () => tryOrder(site, image, rolesRepository),
+    follow: () => tryFollowing(site, image, followRepository, deb),
     units: () => tryUnits(site, image),
     'service-log': () => tryServiceLog(site, image),
     declared: () => tryDeclared(site, image),

@@ -6,21 +6,27 @@ import { readRecipe } from './recipes.mjs';
 export const podmanPackages = ['podman', 'busybox-static'];
 
 /**
+ * These machines are containers themselves, on an overlay and without keyrings or cgroups to hand out.
+ *
+ * @param {import('./machines.mjs').Machine} machine
+ */
+export function configurePodman(machine) {
+  machine.write(
+    '/etc/containers/storage.conf',
+    '[storage]\ndriver = "vfs"\nrunroot = "/run/containers/storage"\ngraphroot = "/var/lib/containers/storage"\n',
+  );
+  machine.write(
+    '/etc/containers/containers.conf',
+    '[containers]\nkeyring = false\ncgroups = "disabled"\ndefault_ulimits = []\n',
+  );
+}
+
+/**
  * @param {import('./deploying.mjs').Reader} reader
  * @param {import('./machines.mjs').Machine} member
  */
 export async function tryPodman({ leader, type }, member) {
-  // These machines are containers themselves, on an overlay and without keyrings or cgroups to hand out.
-  for (const machine of [leader, member]) {
-    machine.write(
-      '/etc/containers/storage.conf',
-      '[storage]\ndriver = "vfs"\nrunroot = "/run/containers/storage"\ngraphroot = "/var/lib/containers/storage"\n',
-    );
-    machine.write(
-      '/etc/containers/containers.conf',
-      '[containers]\nkeyring = false\ncgroups = "disabled"\ndefault_ulimits = []\n',
-    );
-  }
+  for (const machine of [leader, member]) configurePodman(machine);
   await leader.run(`apt-get update; apt-get install -y podman busybox-static
     mkdir -p image/www; cp /bin/busybox image`);
   leader.write(`${home}/container.yaml`, readRecipe('container.yaml'));

@@ -105,6 +105,8 @@ function useOwnPackaging(tree) {
     writeFileSync(join(tree, 'DEBIAN', script), own(`debian/${script}`));
   for (const unit of ['seedlingd.service', 'seedling-helper.service', 'seedling-helper.socket'])
     writeFileSync(join(tree, units, unit), own(unit));
+  // That release has no follow socket.
+  rmSync(join(tree, units, 'seedling-follow@.socket'));
 }
 
 /** @param {string} file @param {RegExp} part @param {string} text */
