@@ -4,8 +4,9 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { type MethodName, methods } from '../../src/daemon/methods/index.ts';
+import { trialsNote } from '../../src/deploy/trials/ports/trial-notes.ts';
 import { unreviewedKinds } from '../../src/operator/served-node.ts';
-import { guardCodes, signerOfSeed } from '../../src/protocol/index.ts';
+import { guardCodes, sha256Hex, signerOfSeed, utf8Bytes } from '../../src/protocol/index.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { expectToFollow, groveOf, type OperatedNode, payloadOf } from './secret-nodes.ts';
@@ -219,6 +220,25 @@ describe("a change for a token's empty group", () => {
     expect(await apply({ unset: [{ name: 'port', on: 'shops' }] })).toBe('refused-value');
     expect(await apply({ set: [till('[a-z]+')] })).toBe('refused-value');
     expect(payloadOf(office).trial).toBeUndefined();
+  });
+
+  it('is refused too if each member of the group has a value of its own', async () => {
+    const { office, apply } = await groveWithToken();
+    await office.run('invite', 'ab'.repeat(32), 'shop', '--group', 'shops');
+    expect(await apply({ set: [port('81', 'shop')] })).toBe('passed');
+    expect(await apply({ set: [port('eighty', 'shops')] })).toBe('refused-value');
+  });
+
+  // g[verify trial.unreached]
+  it('is refused if its trial would try a failed value on nobody, and so is a later token', async () => {
+    const { office, id, apply } = await groveWithToken();
+    const failed = [{ name: 'port', digest: sha256Hex(utf8Bytes('666')), trial: 2, reason: 'till failed' }];
+    office.served.store.keepNotes(trialsNote.of({ plan: null, failed }));
+    const tried = { set: [port('666', 'shops')], try_on: 1 };
+    expect(await apply(tried)).toBe('failed-value');
+    await office.run('token', 'withdraw', id);
+    expect(await apply(tried)).toBe('passed');
+    expect(await guardsAt(office, '/grove/token/create', { groups: ['shops'] })).toBe('failed-value');
   });
 
   it('passes without a word about own values that the machine will get later, or once the token is withdrawn', async () => {
