@@ -36,6 +36,7 @@ const leaderSeeds = {
   'leader-both-sides': 700,
   'away-for-three-terms': 600,
   'former-leader-again': 600,
+  'takeover-then-recovery': 400,
   'stolen-leader-key': 400,
   'liars-usurp': 200,
   'grove-of-two': 3_000,

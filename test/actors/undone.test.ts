@@ -495,6 +495,121 @@ describe('the version at which two sides parted', () => {
   });
 });
 
+// g[verify undone.judged]
+describe('after two changes of leader in a row', () => {
+  /** Node 1 leads, and node 2 is its standby. Nodes start again with their disks. */
+  async function fourNodes() {
+    const directories = [1, 2, 3, 4].map(() => grove.directory());
+    const options = (number: number) => ({ directory: directories[number - 1] ?? '' });
+    const nodes = (await grove.formed(4, options)) as [TestNode, TestNode, TestNode, TestNode];
+    const [old, standby, third, fourth] = nodes;
+    await old.change({ kind: 'recovery-key', key: signerOf(7).publicKey });
+    await old.change({ kind: 'standby', add: true, fp: standby.fingerprint });
+    await old.change({ kind: 'invite', member: gone });
+    grove.advance(60_000);
+    const start = (number: number) => {
+      const node = grove.node(number, options(number));
+      grove.advance(60_000);
+      return node;
+    };
+    return { old, standby, third, fourth, start };
+  }
+
+  async function recover(node: TestNode): Promise<void> {
+    const groveId = node.context.membership?.groveId ?? '';
+    const grant = signRecovery({ groveId, recovery: 0, leaderFingerprint: node.fingerprint }, signerOf(7));
+    expect(await node.change({ kind: 'take-over', recovery: { number: 0, grant } }, force)).toMatchObject({
+      ok: true,
+    });
+    grove.advance(60_000);
+  }
+
+  async function handOver(from: TestNode, to: TestNode): Promise<void> {
+    await from.change({ kind: 'hand-over', fp: to.fingerprint }, force);
+    grove.advance(60_000);
+    expect(to.state).toEqual({ member: 'leading' });
+  }
+
+  async function pruneHistory(leader: TestNode): Promise<void> {
+    for (let number = 0; number < 205; number += 1) await leader.set('count', `${number}`, force);
+  }
+
+  /** Only node 1 has the lost changes, and it is off. Node 2 has taken over and is off too. Node 3 has recovered, and node 4 has missed both. */
+  async function afterTakeOverAndRecovery() {
+    const { old, standby, third, fourth, start } = await fourNodes();
+    await Promise.all([standby.stop(), third.stop(), fourth.stop()]);
+    await old.change({ kind: 'revoke', fp: gone.fp }, force);
+    await old.set('motd', 'lost', force);
+    await old.stop();
+    const between = start(2);
+    await between.change({ kind: 'take-over' }, force);
+    const leader = start(3);
+    await between.stop();
+    await recover(leader);
+    return { leader, start };
+  }
+
+  it('the leader names what the takeover lost, and seals no secret for the member that is back', async () => {
+    const { leader, start } = await afterTakeOverAndRecovery();
+    start(1);
+    expect(undoneOn(leader)).toMatchObject([{ members_back: [{ label: 'gone' }], params: ['motd'] }]);
+    expect(await setSecret(leader)).toMatchObject({ reason: { details: { members: [gone.fp] } } });
+  });
+
+  // g[verify undone.cannot-tell]
+  it('a leader that missed both cannot tell what is undone, and still names the member', async () => {
+    const { leader, start } = await afterTakeOverAndRecovery();
+    const later = start(4);
+    await handOver(leader, later);
+    start(1);
+    expect(undoneOn(later)).toMatchObject([
+      { is_base_unknown: true, members_back: [{ label: 'gone' }], params: [] },
+    ]);
+    expect(problemsOf(later).find(({ code }) => code === 'changes-undone')?.message).toContain('cannot tell');
+    expect((await setSecret(later)).ok).toBe(false);
+  });
+
+  it('a leader that has pruned the versions before the takeover still reports the loss', async () => {
+    const { leader, start } = await afterTakeOverAndRecovery();
+    await leader.stop();
+    grove.advance(40 * 24 * 60 * 60_000);
+    const later = start(3);
+    await pruneHistory(later);
+    start(1);
+    expect(undoneOn(later)).toMatchObject([{ is_base_unknown: true }]);
+  });
+
+  it('a site that was only off raises nothing, although the leader has pruned its version', async () => {
+    const { old, standby, third, fourth, start } = await fourNodes();
+    const { seq } = fourth;
+    await fourth.stop();
+    await old.set('motd', 'later', force);
+    grove.advance(5_000);
+    await standby.change({ kind: 'take-over' }, force);
+    grove.advance(60_000);
+    await recover(third);
+    await pruneHistory(third);
+    expect(third.store.payloadAt(seq)).toBeNull();
+    const back = start(4);
+    expect([back.hash, undoneOn(third), back.store.replacedPayloads()]).toEqual([third.hash, [], []]);
+  });
+
+  it('a site that was only off raises nothing on a leader that missed a recovery without a takeover', async () => {
+    const { old, standby, third, fourth, start } = await fourNodes();
+    await standby.stop();
+    await old.set('motd', 'seen', force);
+    grove.advance(5_000);
+    await fourth.stop();
+    await old.set('motd', 'later', force);
+    grove.advance(5_000);
+    await recover(third);
+    const leader = start(2);
+    await handOver(third, leader);
+    const back = start(4);
+    expect([back.hash, undoneOn(leader), back.store.replacedPayloads()]).toEqual([leader.hash, [], []]);
+  });
+});
+
 // g[verify undone.noticed]
 it('a restored leader names what it published alone, when a member brings a higher number', async () => {
   const directory = grove.directory();

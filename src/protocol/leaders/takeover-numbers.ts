@@ -20,6 +20,11 @@ export function numbersLeftOut(current: Payload, change: Change, own: string | u
   return gapStep * (1 + (place < 0 ? standby.length : place));
 }
 
+/** Whether two numbers of one line of versions are far enough apart for a takeover to have left out numbers between them. */
+export function hasRoomForGap(before: number, after: number): boolean {
+  return after - before > gapStep;
+}
+
 /** Whether no version was published between two numbers. A node may also have missed just so many, so this is no proof. */
 export function isNextSeq(before: number, after: number): boolean {
   return after > before && (after - before - 1) % gapStep === 0;

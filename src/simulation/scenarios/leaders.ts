@@ -130,6 +130,32 @@ export const leaderChanges: readonly Scenario[] = [
     ],
   },
   {
+    name: 'takeover-then-recovery',
+    about:
+      'The leader revokes a member unheard and dies. It returns after a takeover and a recovery, which a member may have missed that leads by then.',
+    nodes: 6,
+    nodesMin: 5,
+    write: (random) => {
+      const missesBoth = random.chance(0.4);
+      return [
+        ...standbys,
+        ...at(4 * second, { do: 'partition', parts: [[0]] }),
+        ...at(5 * second, { do: 'revoke', node: 4 }, { do: 'publish', name: 'motd', value: 'lost' }),
+        ...publishesOf(0, 6 * second, random.below(3), 'unheard'),
+        ...at(9 * second, { do: 'crash', node: 0 }, { do: 'mend' }),
+        ...(missesBoth ? at(9 * second, { do: 'crash', node: 3 }) : []),
+        ...at(10 * second, { do: 'take-over', node: 1 }),
+        ...publishesOf(1, 15 * second, random.below(3), 'second term'),
+        ...at(minute, { do: 'take-over', node: random.pick([1, 2]), recovery: true }),
+        ...publishes(70 * second, random.below(3), second, 'recovered'),
+        ...(missesBoth ? at(80 * second, { do: 'start', node: 3 }) : []),
+        ...(missesBoth ? at(2 * minute, { do: 'hand-over', node: 3 }) : []),
+        ...at(3 * minute, { do: 'start', node: 0 }),
+        ...publishes(5 * minute, 2, second, 'together'),
+      ];
+    },
+  },
+  {
     name: 'two-hand-overs',
     about:
       'The grove is handed to a member that is off, and then to another one. The first member starts behind a cut line.',
