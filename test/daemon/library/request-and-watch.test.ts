@@ -255,13 +255,13 @@ it('makes a member a candidate for trials while it watches, in either form', asy
     expect
       .poll(canaries, { timeout: 30_000, interval: 500 })
       .toEqual(nodes.map(({ fingerprint }) => fingerprint));
-  const one = watched(north, 'flag');
-  await expectCanaries(north);
-  one.stop();
-  const list = watchedTogether(south, 'other', 'flag');
-  await expectCanaries(south);
-  list.stop();
-  await expectCanaries();
+  for (const watch of [() => watched(south, 'flag'), () => watchedTogether(south, 'other', 'flag')]) {
+    const watcher = watch();
+    await expectCanaries(south);
+    watcher.stop();
+    // Without a watcher, any member may have a script that reads the flag, and the first label is chosen.
+    await expectCanaries(north);
+  }
 });
 
 // g[verify healing.leader]
