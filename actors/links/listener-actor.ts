@@ -12,7 +12,7 @@ import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';
 import { orWarning } from '../store-failure.ts';
 import { offerIntroductions } from './introductions.ts';
-import { noteReturn } from './returned-machines.ts';
+import { noteReturnedMachine } from './returned-machines.ts';
 
 export function listenerActor(
   needs: Needs<'links' | 'log' | 'cache', 'transport' | 'store' | 'clock' | 'host'>,
@@ -52,7 +52,7 @@ export function listenerActor(
           sendFrom(self, system.get(reportsName), { type: 'clock.moved' } satisfies ToReports);
       };
       const formerCalled = inbox.callback('former.called', (fingerprint: string) => {
-        if (noteReturn(needs, fingerprint))
+        if (noteReturnedMachine(needs, fingerprint))
           sendFrom(self, system.get(reportsName), { type: 'facts.changed' } satisfies ToReports);
       });
       const reject = (linkId: string, code: number, reason: string) => {

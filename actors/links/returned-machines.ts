@@ -22,7 +22,7 @@ const notedEveryMs = 60 * 60_000;
 
 // g[impl report.returned]
 /** Notes a former member's attempt to connect, if another member has its label now. Returns whether the note has changed. */
-export function noteReturn(
+export function noteReturnedMachine(
   { ports, cache, log }: Needs<'cache' | 'log', 'store' | 'clock'>,
   fingerprint: string,
 ): boolean {

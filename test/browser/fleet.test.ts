@@ -18,7 +18,7 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
     params: [{ name: 'release', required: true }],
     follow: { release: 'release' },
     on_change: ['/bin/sh', '-c', script],
-    confirm: { command: ['true'], for: '0s' },
+    confirm: { command: ['echo', 'status: <i>7</i> orders'], for: '0s' },
     tell_leader: true,
   };
   writeFileSync(file, JSON.stringify(definition));
@@ -58,6 +58,7 @@ it('the view Apps shows why a member undid a value, leads to that member, and re
   await line.getByRole('button', { name: 'Retry shop on nelson' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Retry', exact: true }).click();
   await line.getByText('without health monitoring').waitFor();
+  await line.getByText(/^<i>7<\/i> orders \((just now|.+ ago)\)$/).waitFor();
   await expect.poll(() => line.textContent()).toContain('release=1.6');
 });
 

@@ -15,7 +15,7 @@ import type { MemberName, ResultOf } from '../../contract.ts';
 import { resumeOn } from '../grove/advice.tsx';
 import type { DialogOf } from '../grove/dialog-state.ts';
 import { leads } from '../grove/leader-only.tsx';
-import { momentText } from '../parts/time.tsx';
+import { Ago, momentText } from '../parts/time.tsx';
 import { ReleaseTitle } from './releases.tsx';
 
 type MemberApp = ResultOf<'/grove/members/show'>['apps'][number];
@@ -81,7 +81,8 @@ interface AppLineProps {
 export function AppLine({ app: shown, member, offersResume, children }: AppLineProps) {
   const { app, state, since, runs, values, reason, cause_seq, output, needs_tell_leader, repaired } = shown;
   const { definition, running_definition: running = definition } = shown;
-  const isExplained = (reason ?? cause_seq ?? output ?? needs_tell_leader ?? repaired) !== undefined;
+  const isExplained =
+    (reason ?? cause_seq ?? output ?? needs_tell_leader ?? repaired ?? shown.status) !== undefined;
   return (
     <tbody class="app-line" data-app-line={`${app} on ${member.label}`}>
       <tr>
@@ -108,6 +109,14 @@ export function AppLine({ app: shown, member, offersResume, children }: AppLineP
       {isExplained && (
         <tr>
           <td colSpan={4} class="app-reason">
+            {shown.status !== undefined && (
+              <p>
+                <bdi>{shown.status}</bdi>{' '}
+                <span class="faint">
+                  (<Ago time={shown.status_as_of ?? null} />)
+                </span>
+              </p>
+            )}
             {reason !== null && (
               <p>
                 <WithCommands text={opened(reasonWithRelease(reason, running))} />
