@@ -28,8 +28,10 @@ export interface HealthRecord {
   readonly sinceMs: number;
   /** Whether each of the last ten checks passed, oldest first. A probation begins the list anew, and its probes are not in it. */
   readonly checks: readonly boolean[];
-  /** The newest failed check. While the app is unhealthy, the check that made it so: a date in the output must not cost a report each time. */
+  /** The newest failed check. While the app is unhealthy, only another cause replaces it, because each costs a report. */
   readonly failure: FailedCheck | null;
+  /** The cause of the newest failed check, as `causeOf` gives it. */
+  readonly lastCause?: string;
   /** The checks that have failed while the app ran the values of this trial, since the node's start. */
   readonly failedInTrial?: { readonly trial: number; readonly count: number };
   /** When the newest check failed, by the wall clock; also a check from before the last probation. */
@@ -75,14 +77,23 @@ export function afterFailedCheck(
   nowMs: number,
   trial?: number,
 ): HealthRecord {
+  const cause = causeOf(failure);
+  // An output that differs each time never comes twice in a row.
+  const hasNewCause = cause === record.lastCause && cause !== (record.failure && causeOf(record.failure));
   const next = {
     ...record,
     checks: [...record.checks, false].slice(-checksKept),
-    failure: record.verdict === 'unhealthy' ? record.failure : failure,
+    failure: record.verdict !== 'unhealthy' || hasNewCause ? failure : record.failure,
+    lastCause: cause,
     ...(trial !== undefined && { failedInTrial: { trial, count: failedInTrial(record, trial) + 1 } }),
     failedMs: nowMs,
   };
   return recentFailures(next) >= failuresForUnhealthy ? withVerdict(next, 'unhealthy', nowMs) : next;
+}
+
+/** Two failures have the same cause if they differ only in words with digits, such as times and the numbers of processes. */
+function causeOf({ exitCode, message, output }: FailedCheck): string {
+  return `${exitCode} ${`${message} ${output}`.replace(/\w+/g, (word) => (/\d/.test(word) ? '0' : word))}`;
 }
 
 /** The checks so far no longer speak of the service: it has run a change, or was not checked for long. An unhealthy app stays so until it passes. */

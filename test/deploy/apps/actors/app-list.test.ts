@@ -173,6 +173,21 @@ describe('an app with confirm.every', () => {
     expect(reported.map(({ length }) => length)).toEqual([1, 1, 1, 1, 0]);
   });
 
+  it('reports a new cause of its failure, but no new time or random word in it', () => {
+    let checks = 0;
+    const failWith = (output: () => string) => {
+      member.hooks.manner = () => ({ exitCode: 1, output: output() });
+      grove.advance(5 * minuteMs);
+    };
+    failWith(() => `at 02:${10 + ++checks} the disk is full`);
+    const [{ count }, first] = [report(), listed()?.reason];
+    grove.advance(5 * minuteMs);
+    failWith(() => `cannot write /tmp/${'x'.repeat(++checks)}`);
+    expect([report().count, listed()?.reason]).toEqual([count, first]);
+    failWith(() => `at 03:${10 + ++checks} the key is refused`);
+    expect(listed()?.reason).toMatch(/the key is refused$/);
+  });
+
   it('is found unhealthy again after a restart, and is healthy with a value that works', async () => {
     isDead = true;
     grove.advance(4 * minuteMs);
