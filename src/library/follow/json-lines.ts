@@ -10,7 +10,9 @@ export function readLines(socket: Socket, charactersMax: number, take: (line: Li
   let rest = '';
   socket.on('error', () => {});
   socket.setEncoding('utf8').on('data', (text: string) => {
-    const lines = (rest + text).split('\n');
+    // Only the new text is searched, so a line that comes in many pieces costs no more than a whole one.
+    const lines = text.split('\n');
+    lines[0] = rest + lines[0];
     rest = lines.pop() ?? '';
     if (rest.length > charactersMax) lines.push(rest);
     for (const line of lines)
@@ -18,13 +20,14 @@ export function readLines(socket: Socket, charactersMax: number, take: (line: Li
   });
 }
 
-export function sendLine(socket: Socket, line: Line, written?: () => void): void {
-  socket.write(`${JSON.stringify(line)}\n`, written);
+export function sendLine(socket: Socket, line: Line): void {
+  socket.write(`${JSON.stringify(line)}\n`);
 }
 
+/** Trimming also removes the byte order mark that some languages write first. */
 function parse(text: string): Line | null {
   try {
-    const line = JSON.parse(text);
+    const line = JSON.parse(text.trimStart());
     return typeof line === 'object' && !Array.isArray(line) ? line : null;
   } catch {
     return null;

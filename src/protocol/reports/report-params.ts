@@ -57,10 +57,25 @@ export function readParams({ apps, others, uses }: ReportFields): FollowedParams
 
 /** Whether a list of digests in a report has this param. */
 export function listsName(digests: string, name: string): boolean {
-  const digest = nameDigest(name);
+  return listsDigest(digests, nameDigest(name));
+}
+
+export function listsDigest(digests: string, digest: string): boolean {
   for (let at = digests.indexOf(digest); at !== -1; at = digests.indexOf(digest, at + 1))
     if (at % digestCharacters === 0) return true;
   return false;
+}
+
+// g[impl trial.patterns]
+/** The entries under which a report may list a follower of this param: its name, and each pattern that matches it, such as `flag-*`. */
+export function listedForms(name: string, isSecret: boolean): readonly string[] {
+  const patterns = [...name.matchAll(/-/g)].map(({ index }) => `${name.slice(0, index)}-*`);
+  return [name, ...(isSecret ? patterns.map(patternWithSecrets) : patterns)];
+}
+
+/** How a report lists a pattern whose program also gets the secrets that match. */
+export function patternWithSecrets(pattern: string): string {
+  return `secret:${pattern}`;
 }
 
 export function digestsIn(digests: string): ReadonlySet<string> {

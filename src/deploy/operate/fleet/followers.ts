@@ -11,12 +11,15 @@ import {
   detailsOf,
   detailsWithWatched,
   fewOf,
+  isSealed,
   likenessIn,
+  listedForms,
   listsName,
   memoized,
   paramsOfApps,
   problemOf,
   type RelayState,
+  secretNames,
   valuesOf,
 } from '../../../protocol/index.ts';
 import type { HistoryChange, Payload } from '../../../protocol/types.ts';
@@ -43,6 +46,7 @@ export function concerns(
   const hasNewApps = changes.some((one) => !('kind' in one) || one.kind === 'app');
   // Most members run the same apps, so each different list is searched once for a name.
   const found = new Map<string, Map<string, boolean>>();
+  const formsOf = (name: string) => listedForms(name, secretNames(after).has(name));
   const counts = concernsOf({ before, after }, changes, (fingerprint, name) => {
     const report = known.get(fingerprint)?.report;
     if (
@@ -52,11 +56,13 @@ export function concerns(
     )
       return true;
     if (fingerprint === parts.ownFingerprint)
-      return own.includes(name) || parts.system.reporter.watched.has(name);
+      return own.includes(name) || formsOf(name).some((form) => parts.system.reporter.watched.has(form));
     if (report === undefined) return null;
     const { follows, hasAllFollows } = detailsWithWatched(report);
     const byName = found.getOrInsertComputed(follows, () => new Map());
-    const isListed = byName.getOrInsertComputed(name, () => listsName(follows, name));
+    const isListed = byName.getOrInsertComputed(name, () =>
+      formsOf(name).some((form) => listsName(follows, form)),
+    );
     return isListed || (hasAllFollows ? false : null);
   });
   return hasApps ? counts : counts.filter(({ following }) => following > 0);
@@ -92,6 +98,10 @@ export function unfollowed(parts: DeployView, names: readonly string[]): readonl
   if (reports.some(({ features, hasAllFollows }) => features !== null && !hasAllFollows)) return [];
   const followersOf = countFollowers(reports);
   const isFollowed = (name: string) => followersOf(name) > 0 || parts.system.reporter.watched.has(name);
+  const secrets = new Set([
+    ...secretNames(payload),
+    ...(payload.trial?.set ?? []).filter(isSealed).map(({ name }) => name),
+  ]);
   const spelt = new Set([
     ...allValues(payload).map(({ name }) => name),
     ...parts.store.apps.followedParams(),
@@ -105,7 +115,7 @@ export function unfollowed(parts: DeployView, names: readonly string[]): readonl
       .map((other) => ({ other, edits: editDistance(name.toLowerCase(), other.toLowerCase()) }))
       .sort((left, right) => left.edits - right.edits)[0]?.other;
   return names
-    .filter((name) => !isFollowed(name))
+    .filter((name) => !listedForms(name, secrets.has(name)).some(isFollowed))
     .slice(0, unfollowedMax)
     .map((name) => ({ name, nearest: nearestTo(name) ?? null }));
 }
