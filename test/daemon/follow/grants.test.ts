@@ -106,6 +106,6 @@ it('finds a canary for each program whose pattern brings a new param, and none f
   expect(await canariesOf('flag-key-new', secret)).toEqual(['shop']);
   // No program follows this one, so it is tried like a value that only scripts read.
   expect(await canariesOf('flag-secret', secret)).toEqual(['idle']);
-  expect(await leader.run('set', 'flag-other', 'on')).not.toMatch(/no app follows/i);
-  expect(await leader.run('set', 'flog-other', 'on')).toMatch(/no app follows/i);
+  expect(await leader.run('set', 'flag-other', 'on')).toMatch(/^2 members follow flag-other(?!.*no app is known)/s);
+  expect(await leader.run('set', 'flog-other', 'on')).toContain('no app is known to follow it');
 }, 120_000);
