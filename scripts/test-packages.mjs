@@ -20,6 +20,7 @@ import { downloadNode, NodeUnreachable } from './node-release.mjs';
 import { aptPackages, tryApt } from './package-tests/apt.mjs';
 import { tryBadDays } from './package-tests/bad-days.mjs';
 import { tryCarriedUpgrade } from './package-tests/carried-upgrade.mjs';
+import { tryCrashes } from './package-tests/crashes.mjs';
 import { tryDeclared } from './package-tests/declared.mjs';
 import { tryFiles } from './package-tests/files.mjs';
 import { tryFirewall } from './package-tests/firewall.mjs';
@@ -82,6 +83,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   web-failures     each failed release shows its own cause, and so does a reload that nginx ignores
   going-live       the steps of docs/web-apps.md behind NAT, and its renewal job against Pebble
   one-off          the recipe one-off, and new services with the names of packages
+  crashes          nginx and the web recipes' services are killed
   windows          behind NAT: a change that waits for its window, and security updates with a reboot
   wireguard        the recipe for WireGuard
   address          the recipe for a static address
@@ -92,7 +94,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   notifier         the service's messages at a receiver on loopback
   one-site         restart and diagnose through a hub, between two NATs
   run              commands behind NAT: a group, a dump of PostgreSQL and its restore, and a restart of Grove
-  restore          a site behind NAT backs up PostgreSQL, dies and is replaced, as in docs/operating/members.md
+  restore          a site behind NAT takes the new backup recipe, fails a night, dies and is replaced, as in docs/operating/members.md
   sites            the inventory, a hand edit, a hold, a pinned site and a low disk, from the leader
   firewall         ten members that one value cuts off
   container        the entry point of the Containerfile
@@ -119,6 +121,7 @@ const allParts = [
   ...Object.keys(webParts),
   'going-live',
   'one-off',
+  'crashes',
   'upgrade',
   'windows',
   'wireguard',
@@ -214,7 +217,7 @@ async function prepare() {
     [realRepository, realPackages, ['real']],
     [followRepository, followPackages, ['follow']],
     [webRepository, webPackages, Object.keys(webParts)],
-    [liveRepository, livePackages, ['first-hour', 'going-live', 'one-off']],
+    [liveRepository, livePackages, ['first-hour', 'going-live', 'one-off', 'crashes']],
     [aptRepository, aptPackages, ['apt']],
   ];
   for (const [directory, packages, users] of repositories)
@@ -300,6 +303,7 @@ async function test(out) {
     ),
     'going-live': () => tryGoingLive(site, image, liveRepository),
     'one-off': () => tryOneOff(site, image, liveRepository),
+    crashes: () => tryCrashes(site, image, liveRepository),
     upgrade: () => tryCarriedUpgrade(site, deb, options.released),
     windows: () => tryWindows(site, image, rolesRepository),
     wireguard: () => tryWireGuard(site, image),

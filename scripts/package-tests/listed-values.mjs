@@ -1,7 +1,7 @@
 /** The recipes for an exporter and for users: checked without a node, signed, and given a broken version on trial. */
 import assert from 'node:assert/strict';
 import { say } from './machines.mjs';
-import { copyRecipe, foundGrove } from './recipes.mjs';
+import { copyRecipe, crash, foundGrove } from './recipes.mjs';
 
 /** @typedef {import('./machines.mjs').Machine} Machine */
 /** @typedef {import('./machines.mjs').Site} Site */
@@ -43,6 +43,8 @@ async function tryExporter(leader, sites) {
         new RegExp(`version="${version}".*\\n# .* --collector.systemd --collector.processes`),
       );
   };
+  await allRun('1.8.2');
+  for (const machine of sites) await crash(machine, 'node-exporter');
   await allRun('1.8.2');
   say('the exporter runs as it was signed, with the collectors that the leader names');
 

@@ -65,9 +65,12 @@ export function copyRecipe(machine, name) {
  * Kills all processes of a unit, and waits until it runs again. The wait is too short for the node's own look at the unit.
  *
  * @param {Machine} machine
- * @param {string} unit
+ * @param {string} pattern matches one running unit
  */
-export async function crash(machine, unit) {
+export async function crash(machine, pattern) {
+  const [unit] = (
+    await machine.run(`systemctl list-units --plain --no-legend --state running '${pattern}.service'`)
+  ).split(' ');
   const mainProcess = `systemctl is-active --quiet ${unit} && systemctl show -P MainPID ${unit}`;
   const killed = await machine.run(mainProcess);
   await machine.run(`systemctl kill --signal KILL ${unit}`);

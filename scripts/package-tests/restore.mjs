@@ -96,7 +96,7 @@ export async function tryRestore(site, image, repository) {
   await query("insert into visits select id, 'tēnā koe ' || id from generate_series(1, 20000) id");
   const before = await query(rows);
   assert.match(before, /^20000\|/);
-  await crash(old.machine, "$(systemctl list-units --plain --no-legend 'postgresql@*' | cut -d ' ' -f 1)");
+  await crash(old.machine, 'postgresql@*');
   await old.machine.shows(`runuser -u postgres -- psql -At app -c "${rows}"`, /^20000\|/m);
   await office.shows('seedling-ctl apps fleet postgresql', /PostgreSQL \d+\.\d+, (\d\.\d|\d\d?) MB/);
   say('a crashed PostgreSQL comes back');
