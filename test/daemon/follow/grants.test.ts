@@ -4,7 +4,7 @@ import { groveOf, type OperatedNode, restarted } from '../secret-nodes.ts';
 import { followedNode, pass, processAt, refusing, secret, socketPath } from './followed-node.ts';
 
 const [password, other] = ['Xq7vK2zzPw9rT4mm', 'Rr8uJ3yyQe1nB6cc'];
-const notGranted = expect.stringContaining('a secret that the socket does not grant');
+const notGranted = expect.stringContaining('a secret that this socket does not grant');
 
 // g[verify follow.grant]
 describe('a secret outside the grant', () => {
@@ -106,6 +106,8 @@ it('finds a canary for each program whose pattern brings a new param, and none f
   expect(await canariesOf('flag-key-new', secret)).toEqual(['shop']);
   // No program follows this one, so it is tried like a value that only scripts read.
   expect(await canariesOf('flag-secret', secret)).toEqual(['idle']);
-  expect(await leader.run('set', 'flag-other', 'on')).toMatch(/^2 members follow flag-other(?!.*no app is known)/s);
+  expect(await leader.run('set', 'flag-other', 'on')).toMatch(
+    /^2 members follow flag-other(?!.*no app is known)/s,
+  );
   expect(await leader.run('set', 'flog-other', 'on')).toContain('no app is known to follow it');
 }, 120_000);

@@ -105,7 +105,7 @@ describe('`env`', () => {
     ['constructor', 'this node has no value for constructor'],
     ['flag*', '"flag*" in the first line is neither a name nor a pattern'],
     ['flag-*', 'would both become FLAG_A'],
-    ['db-root', 'db-root is a secret that the socket does not grant'],
+    ['db-root', 'db-root is a secret that this socket does not grant'],
   ])('ends with 1 for %s, and prints no value', async (follow, words) => {
     const world = await followedNode();
     await world.publish('flag-a', 'on');
