@@ -176,6 +176,7 @@ function documentedRecipe({ port, pidFile, words }: Nginx): string {
   for (const [documented, ours] of [
     ['user: root\n', ''],
     ['/etc/nginx', dirname(pidFile)],
+    ['/etc/systemd/system', dirname(pidFile)],
     ['listen 443', `listen 127.0.0.1:${port}`],
     [
       ':443:127.0.0.1" "https://$PARAM_NAME/',
