@@ -4,6 +4,7 @@
  */
 import type { GroveStore, KeptPayload, Signer } from '../../src/ports/index.ts';
 import {
+  canonicalBytes,
   encodeRoster,
   lineBytesMax,
   type PayloadDigest,
@@ -13,7 +14,7 @@ import {
   splicesMaxOf,
   versionLineBytes,
 } from '../../src/protocol/index.ts';
-import type { Payload, VersionId } from '../../src/protocol/types.ts';
+import type { JsonObject, Payload, VersionId } from '../../src/protocol/types.ts';
 import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */
@@ -117,15 +118,16 @@ export function createPayloadCache(
   }
 
   function encodePatch(base: PatchBase, { canonical, signed }: CachedPayload): Uint8Array {
-    const capacityBytes = readCapacity(signed.payload)?.bytes;
-    const bounds = { capacityBytes, splicesMax: splicesMaxOf(capacityBytes ?? payloadBytesLeaderMax) };
-    return work.encodePatch(base, canonical, signed.signature, bounds);
+    return work.encodePatch(base, canonical, signed.signature, patchBoundsOf(signed.payload));
   }
 
   return {
     put,
     patch,
     patchFrom,
+    /** Does most of the work of `patch` for a draft that is not signed yet. */
+    preparePatch: (base: CachedPayload, draft: JsonObject) =>
+      work.preparePatch(patchBaseOf(base), canonicalBytes(draft), patchBoundsOf(draft)),
     /** Looks a payload up in memory only, without marking it as used. */
     peek: (hash: string) => entries.get(hash) ?? null,
     /** Null when the payload is neither in memory nor the stored one with this number. */
@@ -137,6 +139,11 @@ export function createPayloadCache(
       return put(stored.signed, work.digestPayload(stored.signed.payload));
     },
   };
+}
+
+function patchBoundsOf(payload: JsonObject) {
+  const capacityBytes = readCapacity(payload)?.bytes;
+  return { capacityBytes, splicesMax: splicesMaxOf(capacityBytes ?? payloadBytesLeaderMax) };
 }
 
 function bytesOf(lines: readonly (Uint8Array | null)[]): number {

@@ -17,7 +17,7 @@ import {
   reportSignedBytes,
   spkiOfKey,
 } from '../../src/protocol/index.ts';
-import type { Json, PatchMessage, Report, VersionMessage } from '../../src/protocol/types.ts';
+import type { Json, PatchMessage, Report, Splice, VersionMessage } from '../../src/protocol/types.ts';
 
 export interface PayloadWork {
   /** The size limits of payloads and lines. */
@@ -27,6 +27,8 @@ export interface PayloadWork {
   readonly digestPayload: typeof digestPayload;
   readonly encodeVersionLine: typeof encodeVersionLine;
   readonly diffPayloads: typeof diffPayloads;
+  /** Finds the difference ahead of time, so that `encodePatch` with the same arguments has little left to do. */
+  preparePatch(base: PatchBase, next: Uint8Array, bounds: PatchBounds): void;
   /** Encodes the difference between `base` and `next` as a `patch` line. */
   encodePatch(base: PatchBase, next: Uint8Array, signature: string, bounds: PatchBounds): Uint8Array;
   /** The message that a patch stands for; null when it does not fit the base. */
@@ -51,6 +53,10 @@ export interface PatchBase {
 
 /** The protocol's functions with these limits. */
 export function workWithin(limits: PayloadLimits): PayloadWork {
+  const prepared = new WeakMap<
+    Uint8Array,
+    { readonly baseHash: string; readonly splices: readonly Splice[] }
+  >();
   return {
     limits,
     parseMessage: (line) => parseMessage(line, limits),
@@ -60,13 +66,16 @@ export function workWithin(limits: PayloadLimits): PayloadWork {
     diffPayloads,
     reportSignedBytes,
     authorOf: cachedAuthors(2 * limits.membersMax),
-    encodePatch: (base, next, signature, bounds) =>
-      encodePatchLine(
-        base.hash,
-        diffCanonical(base.canonical, next, bounds.splicesMax),
-        signature,
-        bounds.capacityBytes,
-      ),
+    preparePatch(base, next, { splicesMax }) {
+      prepared.set(next, { baseHash: base.hash, splices: diffCanonical(base.canonical, next, splicesMax) });
+    },
+    encodePatch(base, next, signature, { splicesMax, capacityBytes }) {
+      const known = prepared.get(next);
+      prepared.delete(next);
+      const splices =
+        known?.baseHash === base.hash ? known.splices : diffCanonical(base.canonical, next, splicesMax);
+      return encodePatchLine(base.hash, splices, signature, capacityBytes);
+    },
     applyPatch: (patch, base) => patchedVersion(patch, base, limits),
   };
 }

@@ -3,7 +3,6 @@
  * the node would answer nobody.
  */
 import {
-  draftPayload,
   fillKeyCache,
   levelSecrets,
   newcomerKeys,
@@ -39,8 +38,11 @@ interface PlannedDraft {
  * Yields whenever the event loop should have a turn, which is never for few keys in a small grove.
  */
 export function* keysForDraft(needs: KeyNeeds, base: Payload, planned: PlannedDraft): Generator<void> {
-  if (planned.leavesOut === true || !isPreviewedOn(base, planned.change))
+  if (planned.leavesOut === true || !isPreviewedOn(base, planned.change)) {
+    // The request's own checks have used this turn.
+    if (isLarge(base)) yield;
     yield* prepareOn(needs, base, planned);
+  }
   // Serve the links before the draft and the commit, which block the event loop longest.
   if (isLarge(base)) yield;
 }
@@ -82,7 +84,7 @@ export function* keysForOverride(
   openReserve(current()?.payload ?? payload, payload);
 }
 
-function isLarge({ members }: Payload): boolean {
+export function isLarge({ members }: Payload): boolean {
   return members.length > sharedTurnMembersMax;
 }
 
@@ -117,8 +119,6 @@ function* prepareOn(
   const options = { now: clock.now(), signer, limits: work.limits, secretValues, leavesOut, sealer };
   if (hasSteps) yield;
   const { hasPaused } = yield* inTurns(fillKeyCache(current, change, options));
-  // A new standby changes every secret. Printing and validating those here halves the publisher's step.
-  if (hasPaused && change.kind !== 'settings') draftPayload(current, change, options);
   return { hasPaused: hasPaused || hasSteps };
 }
 

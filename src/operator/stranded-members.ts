@@ -53,11 +53,13 @@ export function refuseStrandingAll(
   gone: readonly Named[],
   successorAt?: string,
 ): readonly Refused[] {
-  const [status, peers] = [node.status(), node.peers()];
-  if (!status.is_member || status.role !== 'leader' || !peers.ok) return [];
+  const peers = node.peers();
+  if (!peers.ok) return [];
   const hubs = new Set(hubsAmong(peers.value).map(({ fingerprint }) => fingerprint));
   const goneHubs = gone.filter(({ fingerprint }) => hubs.has(fingerprint));
   if (goneHubs.length === 0) return [];
+  const status = node.status();
+  if (!status.is_member || status.role !== 'leader') return [];
   const lists = new Map<number, readonly string[] | null>();
   const listedBy = (seq: number) =>
     lists.getOrInsertComputed(seq, () => {

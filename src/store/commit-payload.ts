@@ -2,8 +2,8 @@
 
 import type { HandedPayload, ReplacedRow } from '../ports/replaced-store.ts';
 import type { FollowedRows, GroveFloor, PayloadCommit } from '../ports/store.ts';
-import { assert, isLater, isSameTermChain } from '../protocol/index.ts';
-import type { Member } from '../protocol/types.ts';
+import { assert, isLater, isSameTermChain, payloadView } from '../protocol/index.ts';
+import type { Member, Payload } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
 import { hexToBytes } from './encoding.ts';
 import { floorAt } from './floors.ts';
@@ -27,7 +27,8 @@ export function writePayload(
     const current = tables.membership.current();
     assertGoesForward(current, commit);
     if (current !== null && !isSameTermChain(current, commit.version)) {
-      tables.leadingKeys.remember(tables.history.payloadAt(current.seq));
+      const last = commit.previous?.seq === current.seq ? commit.previous : storedView(tables, current.seq);
+      if (last !== null) tables.leadingKeys.remember(last);
       // g[impl store.set-aside]
       tables.history.endTerm(commit.sharedUpTo ?? current.seq, commit.version.seq);
     }
@@ -63,6 +64,12 @@ export function writePayload(
   }
   // Updates the cache only after the transaction has committed.
   tables.listed.members = commit.members;
+}
+
+/** Null for a damaged payload. */
+function storedView(tables: GroveTables, seq: number): Payload | null {
+  const stored = tables.history.payloadAt(seq);
+  return stored && payloadView(stored.signed.payload);
 }
 
 /** Part of a transaction. */

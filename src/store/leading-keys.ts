@@ -1,6 +1,7 @@
 /** `grove_leading_keys`: leaders and standbys of terms that have ended. The history forgets them, but their keys may still lead. */
-import type { GroveStore, LeadingKeyRow, StoredVersion } from '../ports/store.ts';
-import { compareTermChains, grantedTermChains, parseTermChain, payloadView } from '../protocol/index.ts';
+import type { GroveStore, LeadingKeyRow } from '../ports/store.ts';
+import { compareTermChains, grantedTermChains, parseTermChain } from '../protocol/index.ts';
+import type { Payload } from '../protocol/types.ts';
 import type { SqlConnection } from './database.ts';
 import { type Writes, write } from './write-needs.ts';
 
@@ -8,8 +9,8 @@ import { type Writes, write } from './write-needs.ts';
 const leadingKeysMax = 512;
 
 export interface LeadingKeysTable extends Pick<GroveStore, 'leadingKeys'>, Writes<'markDestroyed'> {
-  /** Keeps the leader and the standbys of the last payload of a term chain; null: that payload is damaged. */
-  remember(last: StoredVersion | null): void;
+  /** Keeps the leader and the standbys of the last payload of a term chain. */
+  remember(last: Payload): void;
   /** A key that is removed again was in use after the operator had called it destroyed. */
   forgetDestroyed(fingerprints: readonly string[]): void;
 }
@@ -37,9 +38,7 @@ export function leadingKeysTable(connection: SqlConnection): LeadingKeysTable {
       connection.write(() => mark.run(fingerprint));
     }),
     // g[impl removal.keys-that-lead]
-    remember: (last) => {
-      if (last === null) return;
-      const payload = payloadView(last.signed.payload);
+    remember: (payload) => {
       const known = new Map(select.all().map(({ fingerprint, termChain }) => [fingerprint, termChain]));
       for (const { fingerprint, termChain } of [
         { fingerprint: payload.leader_fp, termChain: null },

@@ -1,7 +1,7 @@
 /** `/grove/revoke`: removes members, and says what the removal drops and what it does not end. */
 
 import * as z from 'zod';
-import { membersMax, refusalOf, shortFingerprint, someOf, withAllTried } from '../../protocol/index.ts';
+import { membersMax, shortFingerprint, someOf, withAllTried } from '../../protocol/index.ts';
 import type { Payload, Refusal, Result } from '../../protocol/types.ts';
 import { type Named, nameFinder } from '../../text/index.ts';
 import { afterRemoval } from '../after-removal.ts';
@@ -48,14 +48,13 @@ export const revokeMethods = {
       const found = findKeys(call, current.value, [name, ...others], recovery !== undefined || destroyed);
       if (!found.ok) return found;
       const keys = found.value;
-      const status = call.node.status();
-      if (!status.is_member) return refusalOf('no-grove');
+      const { leader_fp, seq, members } = current.value;
       const stranding = refuseStrandingAll(call.node, keys);
       // On another node a recovery would take the grove over. The removal is refused there, with the leader's name.
       const mayRecover =
-        status.role === 'leader' && keys.every(({ fingerprint }) => fingerprint !== status.own_fp);
+        leader_fp === call.node.ownFingerprint && keys.every(({ fingerprint }) => fingerprint !== leader_fp);
       let { expect_seq } = options;
-      let answer: Revoked = { seq: status.current_seq, members_count: status.members_count };
+      let answer: Revoked = { seq, members_count: members.length };
       // The recovery comes first: a wrong key then changes nothing, and no removed key can lead for a moment.
       if (recovery !== undefined && mayRecover) {
         const recovered = await change(call, { kind: 'take-over', recovery }, options, numbered, stranding);

@@ -5,6 +5,8 @@
 
 import { assert } from '../assert.ts';
 import { digestPayload } from '../crypto/signing.ts';
+import { rememberCanonical } from '../encoding/canonical.ts';
+import { printPayload } from '../encoding/print-payload.ts';
 import { formatTimestamp, parseTimestamp } from '../encoding/timestamp.ts';
 import { standbysMax, termsMax } from '../limits.ts';
 import { memoized } from '../memoized.ts';
@@ -301,9 +303,12 @@ function recover(current: Payload, { number, grant }: Recovery, after: VersionId
 }
 
 /** The payload that a new term or issue builds on. It reveals payloads that others published in parallel. */
-const baseOf = memoized(
-  (current: Payload): VersionId => ({ seq: current.seq, hash: digestPayload(toJson(current)).hash }),
-);
+const baseOf = memoized((current: Payload): VersionId => {
+  const json = toJson(current);
+  // This copies most bytes from the payload that was printed last.
+  rememberCanonical(json, printPayload(json));
+  return { seq: current.seq, hash: digestPayload(json).hash };
+});
 
 function candidateProblem(current: Payload, fingerprint: string): Refused | null {
   if (fingerprint === current.leader_fp)

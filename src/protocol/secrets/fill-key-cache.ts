@@ -1,10 +1,13 @@
 /** Opens, seals and wraps what the draft of a change will need. `key-cache.ts` says why. */
 
-import { hasText, sealValue, unservedSecrets } from '../levels/level-secrets.ts';
+import { printPayload } from '../encoding/print-payload.ts';
+import { hasText, sealValue, unservedSecrets, withReaders } from '../levels/level-secrets.ts';
 import { isSealed, valueAt } from '../levels/places.ts';
 import { type DraftOptions, draftReaders } from '../payload/draft-payload.ts';
 import { leaderAndStandbys } from '../payload/member-list.ts';
 import { plainValue } from '../payload/param-values.ts';
+import { toJson, validatePayload } from '../payload/payload.ts';
+import { countedValues } from '../payload/payload-room.ts';
 import type { Change, Payload, SecretEdit } from '../types.ts';
 import {
   newcomerKeys,
@@ -21,8 +24,13 @@ import { isOpened, openOwn, openSecret, pendingKey, secretsOf } from './secrets.
 
 type Options = DraftOptions & { readonly sealer: SecretSealer };
 
+/** The draft itself reads fewer changed secrets quickly enough. */
+const manySecrets = 250;
+/** Printing, measuring or validating so many secrets takes as long as wrapping one key. */
+const secretsReadPerKey = 10;
+
 // g[impl secret.prepared]
-/** Yields the number of public-key operations of each step. */
+/** Yields the number of public-key operations of each step, or of those that would take as long. */
 export function* fillKeyCache(current: Payload, change: Change, options: Options): Generator<number> {
   const { sealer } = options;
   const { grove_id: groveId, displaced } = current;
@@ -57,9 +65,28 @@ export function* fillKeyCache(current: Payload, change: Change, options: Options
   }
 
   const next = setsSecret || mayAddReaders(change) ? draftReaders(current, change, options) : current;
-  if (next === null) return;
-  for (const { secret, lacking } of [...unservedSecrets(next), ...unservedNamed(next)])
-    yield* wrapAhead(groveId, secret, lacking, sealer);
+  if (next !== null) yield* wrapForNewReaders(next, change, sealer);
+}
+
+function* wrapForNewReaders(next: Payload, change: Change, sealer: SecretSealer): Generator<number> {
+  const unserved = [...unservedSecrets(next), ...unservedNamed(next)];
+  const passCost = unserved.length < manySecrets ? 0 : unserved.length / secretsReadPerKey;
+  yield passCost;
+  for (const { secret, lacking } of unserved) yield* wrapAhead(next.grove_id, secret, lacking, sealer);
+  if (passCost > 0 && change.kind !== 'settings') for (const _pass of readAhead(next, sealer)) yield passCost;
+}
+
+/** A new standby changes every secret. The draft finds each printed, measured and validated already, by one of these passes. */
+function* readAhead(next: Payload, sealer: SecretSealer): Generator<void> {
+  yield;
+  const served = withReaders(next, sealer);
+  const json = toJson(served);
+  yield;
+  printPayload(json);
+  yield;
+  countedValues(served, json);
+  yield;
+  validatePayload(json, { leaderFingerprint: served.leader_fp, groveId: null, canonicalBytes: 0 });
 }
 
 /** Wraps the keys that `carrySecrets` will need for the new grove `groveId`. */
