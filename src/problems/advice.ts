@@ -44,10 +44,7 @@ export function findAdvice(parts: ControlSources & DeployView): readonly Advice[
   if (aside > 0) advice.push(problemOf('set-aside', memberName(parts, membership.leaderFingerprint), aside));
   if (membership.role === 'leader')
     advice.push(
-      ...exposedSecrets(
-        payload,
-        store,
-        system.openSecret,
+      ...exposedSecrets(payload, store, system.openSecret, () =>
         awaitedSecrets(payload, (fp) => knownReports(parts).known.get(fp)),
       ),
       ...unreadableSecretsAdvice(payload, system),

@@ -28,7 +28,7 @@ const namedRemovalsMax = 8;
 const lateLabelsMax = 5;
 
 /** A cache of the advice. It goes stale with the next payload, or when an app takes a new secret. */
-const found = new WeakMap<Payload, { readonly awaited: string; readonly advice: readonly Advice[] }>();
+const found = new WeakMap<Payload, { readonly awaited: string | null; readonly advice: readonly Advice[] }>();
 
 /** The value of a secret in a payload; null when this node cannot open it. */
 type Open = (payload: Payload, secret: SealedValue) => string | null;
@@ -43,31 +43,34 @@ interface Sources extends Version {
   readonly open: Open;
   /** Null for a version that the history lacks. */
   readonly versionAt: (seq: number) => Version | null;
-  /** By the secret's name. */
-  readonly awaited: ReadonlyMap<string, readonly AwaitedSecret[]>;
+  awaited(name: string): readonly AwaitedSecret[];
   /** Collects, by the key of a secret that has a new value, the members that still run with the exposed one. */
   readonly lateLabels: Map<string, Set<string>>;
 }
 
 // g[impl secret.exposed]
+/** `findAwaited` reads all reports, so it is called only for an exposed secret that has a new value. */
 export function exposedSecrets(
   payload: Payload,
   store: GroveStore,
   open: Open = () => null,
-  awaited: readonly AwaitedSecret[] = [],
+  findAwaited: () => readonly AwaitedSecret[] = () => [],
 ): readonly Advice[] {
-  const mark = JSON.stringify(awaited);
+  let byName: ReadonlyMap<string, readonly AwaitedSecret[]> | undefined;
+  const awaited = () => (byName ??= groupedBy(findAwaited(), ({ name }) => name));
+  const mark = () => JSON.stringify([...awaited()]);
   const earlier = found.get(payload);
-  if (earlier?.awaited === mark) return earlier.advice;
+  if (earlier !== undefined && (earlier.awaited === null || earlier.awaited === mark()))
+    return earlier.advice;
   const advice = findExposed({
     ...versionOf(payload),
     store,
     open,
     versionAt: versionReader(store),
-    awaited: groupedBy(awaited, ({ name }) => name),
+    awaited: (name) => awaited().get(name) ?? [],
     lateLabels: new Map(),
   });
-  found.set(payload, { awaited: mark, advice });
+  found.set(payload, { awaited: byName === undefined ? null : mark(), advice });
   return advice;
 }
 
@@ -199,7 +202,7 @@ function unchangedSince(sources: Sources, seq: number, compares: boolean) {
   };
   return (key: string): boolean => {
     if (isOldIn(sources, key)) return true;
-    const late = sources.awaited.get(nameInSecretKey(key))?.filter((one) => runsOld(key, one)) ?? [];
+    const late = sources.awaited(nameInSecretKey(key)).filter((one) => runsOld(key, one));
     for (const { label } of late) sources.lateLabels.getOrInsertComputed(key, () => new Set()).add(label);
     return late.length > 0;
   };

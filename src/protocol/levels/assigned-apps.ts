@@ -80,12 +80,22 @@ export function paramsOfApps(apps: AssignedApps, followedBy: FollowedBy): readon
 
 type Definition = Pick<SignedApp, 'digest' | 'signer'>;
 
-/** By payload and signed text. */
-const readDefinitions = memoized((_payload: Payload) => new Map<string, Definition | null>());
+/** What was read of the payload that came last, by signed text. */
+let latestDefinitions = new Map<string, Definition | null>();
+
+/** Successive payloads have mostly the same definitions, so each also looks among those of the one before. */
+const readDefinitions = memoized((_payload: Payload) => {
+  const earlier = latestDefinitions;
+  latestDefinitions = new Map();
+  return { earlier, own: latestDefinitions };
+});
 
 /** Hashes each value once for as long as the payload is held. Null for a value that is no signed definition. */
 export function definitionIn(payload: Payload, value: string): Definition | null {
-  return getOrInsert(readDefinitions(payload), value, () => {
+  const { earlier, own } = readDefinitions(payload);
+  return getOrInsert(own, value, () => {
+    const known = earlier.get(value);
+    if (known !== undefined) return known;
     const read = readSignedApp(value);
     return read.ok ? { digest: read.value.digest, signer: read.value.signer } : null;
   });

@@ -22,9 +22,15 @@ it('comes from the record of the removal, else from the history, else names ever
   await leader.change({ kind: 'revoke', fp: removed.fingerprint });
   await set('api-token', null);
 
+  const inForce = () => ({ ...payloadView(leader.store.membership()?.signed.payload ?? {}) });
+  const readReports = () =>
+    expect.unreachable('no exposed secret has a new value, so the reports do not matter');
+  expect(exposedSecrets(inForce(), leader.store, undefined, readReports)).toHaveLength(1);
+
   const advised = (lost: Partial<GroveStore>) => {
-    const payload = { ...payloadView(leader.store.membership()?.signed.payload ?? {}) };
-    return exposedSecrets(payload, { ...leader.store, ...lost }).map(({ message }) => message.split(':')[0]);
+    return exposedSecrets(inForce(), { ...leader.store, ...lost }).map(
+      ({ message }) => message.split(':')[0],
+    );
   };
   const certain = [`${removed.member.label} was revoked and could read smtp-password`];
   expect(advised({ history: () => [] })).toEqual(certain);

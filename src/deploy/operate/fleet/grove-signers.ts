@@ -14,6 +14,7 @@ import {
   appOfParam,
   appValues,
   assignedApps,
+  definitionIn,
   detailsOf,
   groupedBy,
   meaningOf,
@@ -109,8 +110,8 @@ function removedSigners(
 
 const signedValues = memoized((payload: Payload) =>
   appValues(payload).flatMap(({ name, value }) => {
-    const read = readSignedApp(value);
-    return read.ok ? { name, value, signer: read.value.signer } : [];
+    const definition = definitionIn(payload, value);
+    return definition === null ? [] : { name, value, signer: definition.signer };
   }),
 );
 
