@@ -39,6 +39,11 @@ it('memory is given back after an idle minute, and not after a busy one', async 
   expect(await notesOf(steps)).toEqual(['kept', 'kept', 'given back', 'given back']);
 });
 
+it('a slow machine is idle when a minute is as quiet as its quietest', async () => {
+  const steps = 'work(); for (busyMs of [900, 2000, 1000]) wait(60);';
+  expect(await notesOf(steps)).toEqual(['kept', 'kept', 'given back']);
+});
+
 it('a process that has not grown since its last collection does not collect again', async () => {
   const steps = `
     let held = {};
@@ -66,7 +71,7 @@ it('the collection waits for a health check over HTTP, which does not load the l
     work(); wait(60);
     response.end();
     notes.push(await checked);
-    wait(7);
+    wait(2);
     server.close();
     notes.push(...process.moduleLoadList.filter((name) => name.includes('undici')));`;
   expect(await notesOf(steps)).toEqual(['kept', { ok: true, result: 200 }, 'given back']);
@@ -80,7 +85,7 @@ it('the collection waits for the command of an app', async () => {
     const ran = new Promise((ended) => runner.run({ ...run, workingDirectory: null }, { started() {}, ended }));
     work(); wait(60);
     notes.push((await ran).exitCode);
-    wait(7);`;
+    wait(2);`;
   expect(await notesOf(steps)).toEqual(['kept', 0, 'given back']);
 });
 
