@@ -141,7 +141,7 @@ export async function tryRestore(site, image, repository) {
   assert.notEqual(await spare.run('id -u shop'), oldOwner);
   assert.equal(await onSite('--user shop -- cat /srv/shop/data/scan'), 'x-ray');
   await onSite('-- systemctl is-active shop');
-  await spare.shows('backup-restic health', /^status: last good [^;]*$/, installMsMax);
+  await spare.shows('/usr/local/sbin/backup-restic health', /^status: last good [^;]*$/, installMsMax);
   await office.run('seedling-ctl rollout --wait');
   const ofBoth = await snapshots();
   assert.ok(

@@ -181,8 +181,8 @@ async function tryBackup(pair) {
     await publish('backup-password "not-the-0ne-Of-the-repository"', 4),
     /failed on clinic-3, and was undone/,
   );
-  const lastGood = '$(backup-restic list | tail -n 1 | cut -c -8)';
-  assert.equal(await member.run(`backup-restic dump ${lastGood} /srv/notes`), 'precious');
+  const lastGood = '$(/usr/local/sbin/backup-restic list | tail -n 1 | cut -c -8)';
+  assert.equal(await member.run(`/usr/local/sbin/backup-restic dump ${lastGood} /srv/notes`), 'precious');
   await publish('backup-password --file password.txt', 0);
   await publish('backup-time 03:15', 0);
   assert.match(await member.run('systemctl show -P NextElapseUSecRealtime nightly-backup.timer'), / 03:/);
