@@ -42,6 +42,16 @@ it('publishes the very draft of the preview', async () => {
 });
 
 // g[verify leader.drafts-once]
+it('publishes the reviewed draft of an invite too', async () => {
+  const change: Change = { kind: 'invite', member: { fp: 'ab'.repeat(32), label: 'shop' } };
+  const previewed = leader.system.preview(change, []);
+  // A new draft would bear a later date.
+  grove.advance(1_500);
+  expect(await leader.change(change)).toMatchObject({ ok: true });
+  expect(previewed).toEqual({ ok: true, value: leader.store.inForce()?.payload });
+});
+
+// g[verify leader.drafts-once]
 it('keeps a change that came between the preview and the publish', async () => {
   const change = pinOf(leader);
   preview(change, '7');
