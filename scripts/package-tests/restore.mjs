@@ -117,8 +117,8 @@ export async function tryRestore(site, image, repository) {
   say('the printed command accepts one loss, and the next loss fails a night again');
 
   // Like a prune, `key passwd` has the repository to itself. It waits for the pipe.
-  await old.machine.run(`mkfifo pipe; systemd-run sh -c 'sleep infinity >/root/pipe'
-    systemd-run /usr/local/sbin/backup-restic key passwd --new-password-file /root/pipe`);
+  await old.machine.run(`mkfifo /run/pipe; systemd-run sh -c 'sleep infinity >/run/pipe'
+    systemd-run /usr/local/sbin/backup-restic key passwd --new-password-file /run/pipe`);
   await office.shows('ls /srv/s3/backups/clinic-7/locks', /^\w{64}$/m);
   const ofOld = await snapshots();
   const oldOwner = await old.machine.run('id -u shop');
