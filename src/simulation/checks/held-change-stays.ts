@@ -187,8 +187,13 @@ function unnamed(
   const signers = [...published.values()].flatMap(({ parent, payload }) =>
     parent?.version.hash === base.hash ? [payload.leader_fp] : [],
   );
+  // A recovery drops the terms that named an earlier base, so the leader needs a version from before it.
+  const namesBase = ({ payload, version }: Published) =>
+    store.payloadAt(version.seq)?.version.hash === version.hash &&
+    (!isRecovery(payload, lost.payload) || payload.terms?.[0].after?.hash === base.hash);
   const canTell =
     store.payloadAt(base.seq)?.version.hash === base.hash &&
+    branch(current, lost).some(namesBase) &&
     new Set(signers).size === signers.length &&
     before.created_at <= lost.payload.created_at;
   if (!canTell && named.some(({ isBaseUnknown }) => isBaseUnknown)) return [];
