@@ -14,7 +14,8 @@ interface OpensProps extends ButtonHTMLAttributes {
 export function Opens({ dialog, needs, ...button }: OpensProps) {
   if (needs !== undefined && !can(needs)) return null;
   const open = () => {
-    openDialog.value = 'kind' in dialog ? dialog : { kind: 'given', dialog };
+    // A copy, so that a form can tell its own dialog from the same one opened again.
+    openDialog.value = 'kind' in dialog ? { ...dialog } : { kind: 'given', dialog };
   };
   return <button type="button" {...button} onClick={open} />;
 }
