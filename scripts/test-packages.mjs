@@ -92,7 +92,7 @@ const usage = `npm run test:packages -- [--packages DIR] [--released FILE] [--de
   full-boot        a site that boots with a full disk
   disk-faults      a database of root's, a block that is zeroed under a leader, and a purge
   notifier         the service's messages at a receiver on loopback
-  one-site         restart and diagnose through a hub, between two NATs
+  one-site         restart and diagnose through a hub, between two NATs; Restart and Resume on the page, in Chromium
   run              commands behind NAT: a group, a dump of PostgreSQL and its restore, and a restart of Grove
   restore          a site behind NAT takes the new backup recipe, fails a night, dies and is replaced, as in docs/operating/members.md
   sites            the inventory, a hand edit, a hold, a pinned site and a low disk, from the leader

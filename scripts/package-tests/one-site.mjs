@@ -98,13 +98,14 @@ export async function tryOneSite(site, image) {
 
   await using browser = await openPage(office, 'apps?open=shop');
   const { page } = browser;
+  const line = page.locator('[data-app-line="shop on clinic-7"]');
   /** @param {string} verb */
   const press = async (verb) => {
     await page.getByRole('button', { name: `${verb} shop on clinic-7`, exact: true }).click();
     await page.locator('dialog [type="submit"]').click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await office.run('seedling-ctl rollout --wait --all');
-    await page.locator('[data-app-line="shop on clinic-7"] .chip.good').waitFor();
+    await line.getByText('without health monitoring').waitFor();
   };
   const beforePage = await invocation();
   await press('Restart');
@@ -115,7 +116,7 @@ export async function tryOneSite(site, image) {
   const environment = () => clinic.run('cat /proc/$(systemctl show --value -p MainPID shop)/environ');
   await clinic.run('seedling-ctl apps hold shop');
   await office.run('seedling-ctl set shop-password next-Vw3x-T7pL --kind password --on clinic-7');
-  await page.locator('[data-app-line="shop on clinic-7"]').getByText('held', { exact: true }).waitFor();
+  await line.getByText('held', { exact: true }).waitFor();
   assert.match(await environment(), new RegExp(password));
   await press('Resume');
   assert.match(await environment(), /PASSWORD=next-Vw3x-T7pL/);
