@@ -53,8 +53,8 @@ export async function tryRestore(site, image, repository) {
     const machine = await site.boot(name, number, image, router);
     machine.write('/etc/apt/sources.list', `deb [trusted=yes] http://${office.address}/ ./\n`);
     reachS3(machine, office);
-    // So the replacement gives its services other user numbers.
-    if (name === 'spare') await machine.run('useradd --system earlier');
+    // A replacement may give its accounts other numbers.
+    if (name === 'spare') await machine.run('useradd --uid 4321 shop');
     const fingerprint = await machine.run('seedling-ctl fingerprint');
     const { invite } = await office.ask(`invite ${fingerprint} clinic-7 ${flags}`);
     await machine.run(`systemctl mask --now ssh.service ssh.socket
