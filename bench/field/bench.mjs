@@ -59,10 +59,12 @@ export function lackOfNamespaces() {
 
 /** Null when the part failed. It has printed why, and does not cost the other parts. */
 export async function runPart(part, settings, program = pathOf('part.mjs')) {
+  // A user namespace would have no user but root.
+  const options = settings.needsRoot ? apart.filter((option) => option !== '--map-root-user') : apart;
   const [command, ...args] =
     part === 'simulated'
       ? [process.execPath, pathOf('two-hubs.mjs'), `${settings.simulatedSize}`]
-      : ['unshare', ...apart, process.execPath, program, part, JSON.stringify(settings)];
+      : ['unshare', ...options, process.execPath, program, part, JSON.stringify(settings)];
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   endWithRun(child);
   const [printed, [code]] = await Promise.all([text(child.stdout), once(child, 'exit')]);

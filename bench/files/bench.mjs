@@ -138,10 +138,34 @@ const rowsOf = {
     ]),
   dump: besideSsh({ atLeast: 0.8 }),
   'clean-dump': besideSsh(),
-  'idle-site': (figures) => [
-    ...bothBuilds(figures, 'processor time (ms)', ({ processorMs }) => processorMs, noWorse),
+  'idle-site': (figures, { changes }) => [
+    ...bothBuilds(figures, 'anonymous memory when idle (MiB)', ({ idleMiB }) => idleMiB, 0.77),
+    ...bothBuilds(figures, 'the same after a restart of the node (MiB)', ({ anonymousMiB }) => anonymousMiB),
+    ...bothBuilds(
+      figures,
+      `the same after ${changes} changes and a deploy (MiB)`,
+      ({ usedMiB }) => usedMiB,
+      0.7,
+    ),
+    ...bothBuilds(figures, 'the collection after those (ms)', ({ collectionMs }) => collectionMs).slice(
+      0,
+      -1,
+    ),
+    ...bothBuilds(figures, 'idle processor time (ms)', ({ processorMs }) => processorMs, noWorse),
+    ...bothBuilds(figures, 'a change (ms)', ({ changeMs }) => changeMs, noWorse),
+    ...bothBuilds(figures, 'a deploy (ms)', ({ deployMs }) => deployMs, noWorse),
+    ...bothBuilds(
+      figures,
+      'the first deploy after a collection (ms)',
+      ({ firstDeployMs }) => firstDeployMs,
+      noWorse,
+    ),
     ...bothBuilds(figures, 'mean resident memory (MiB)', ({ meanMiB }) => meanMiB, noWorse),
     ...bothBuilds(figures, 'most resident memory in a release (MiB)', ({ releaseMiB }) => releaseMiB),
+  ],
+  'idle-users': (figures) => [
+    row('processes', figures.grove.processes),
+    ...bothBuilds(figures, 'anonymous memory when idle (MiB)', ({ anonymousMiB }) => anonymousMiB, noWorse),
   ],
   loopback: ({ streamRate, fetchRate, placingSeconds, moreMiB }) => [
     row("the transport's stream (MB/s)", streamRate),
@@ -152,8 +176,11 @@ const rowsOf = {
   ],
 };
 
+const possibleParts = (settings) =>
+  Object.keys(rowsOf).filter((part) => !settings[part].needsRoot || process.getuid() === 0);
+
 /** Takes all settings, and the names of the parts if not all. Returns a section of the report. */
-export async function benchFiles({ files: settings }, log, parts = Object.keys(rowsOf)) {
+export async function benchFiles({ files: settings }, log, parts = possibleParts(settings)) {
   if (parts.some((part) => !(part in rowsOf)))
     throw new Error(`the parts are: ${Object.keys(rowsOf).join(', ')}`);
   const lack = lackOfNamespaces();

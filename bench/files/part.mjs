@@ -2,7 +2,7 @@
 import { openInternet } from '../field/internet.mjs';
 import { measureBatches, measureHubTurns, measureReleases, measureValue } from './differences.mjs';
 import { measureDump } from './dump.mjs';
-import { measureIdleSite } from './idle-site.mjs';
+import { measureIdleSite, measureIdleUsers } from './idle-site.mjs';
 import { measureLoopback } from './loopback.mjs';
 import { measureManyChanged, measureManyFiles } from './many.mjs';
 import { measureDrops, measureHub, measureOneChanged, measureTimes, measureVersion } from './measures.mjs';
@@ -30,6 +30,7 @@ const parts = {
   dump: measureDump,
   'clean-dump': measureDump,
   'idle-site': measureIdleSite,
+  'idle-users': measureIdleUsers,
   loopback: measureLoopback,
 };
 const settings = JSON.parse(process.argv[3]);
