@@ -15,8 +15,10 @@ import { type CtlRun, createPlace, ctlProgram, type Daemon, deadlineMs } from '.
 const patiently = { timeout: deadlineMs, interval: 200 };
 const subjects = ['price', 'town', 'region', 'password', 'release'] as const;
 type Subject = (typeof subjects)[number];
-/** What the till of shop-2 runs with. Without a town of its own, it has the grove's. */
-type Wishes = Readonly<Record<Subject | 'motto', string>>;
+/** The shops go by their numbers. The first is called like the job's `--try-on 2`. */
+const [firstShop, secondShop] = ['2', '104'];
+/** What the second shop's till runs with, and the notice, which only scripts read. Without a town of its own, the shop has the grove's. */
+type Wishes = Readonly<Record<Subject | 'motto' | 'notice', string>>;
 
 class Team {
   readonly #place = createPlace();
@@ -35,6 +37,7 @@ class Team {
     password: 'pw-0',
     release: '0',
     motto: 'hi',
+    notice: 'open',
   };
   #otherApps: object = {};
   #count = 0;
@@ -50,7 +53,7 @@ class Team {
     copyFileSync(new URL('../../docs/example-repository/ci.sh', import.meta.url), this.#at('ci.sh'));
     makeSigningKey(this.#place.path, 'daily');
     const key = await this.#succeeds('git init -q . && seedling-ctl fingerprint --own');
-    for (const label of ['office', 'shop-1', 'shop-2']) {
+    for (const label of ['office', firstShop, secondShop]) {
       const node = await this.#start(label);
       if (label === 'office') await node.ask('init', '--label', label);
       else {
@@ -71,6 +74,7 @@ class Team {
       () => this.#deployByHand(),
       () => this.#setByHand(),
       () => this.#failingCommit(),
+      () => this.#changeNotice(),
     ];
     let deck: typeof kinds = [];
     for (let day = 0; day < days; day += 1) {
@@ -158,11 +162,29 @@ class Team {
     await this.#isGreen();
   }
 
+  /** No app follows the notice. It bakes on two members all the same, until a person ends the wait. */
+  async #changeNotice(): Promise<void> {
+    const notice = this.#another('notice');
+    const readers = async () => {
+      const answers = await Promise.all([...this.#nodes.values()].map((node) => node.ctl('get', 'notice')));
+      return answers.filter(({ stdout }) => stdout.trim() === notice).length;
+    };
+    await this.#commit({ notice });
+    const job = this.#job('1h');
+    await expect.poll(readers, patiently).toBe(2);
+    await expect
+      .poll(() => this.#leader.ask('trial'), patiently)
+      .toMatchObject({ trial: { state: 'baking', bake_secs: 3_600 } });
+    await this.#leader.ask('trial', 'promote', '--accept', 'not-passed');
+    expect((await job).exitCode, this.#diary.join('\n')).toBe(0);
+    await expect.poll(readers, patiently).toBe(3);
+  }
+
   async #mayChangeLeader(): Promise<void> {
     const way = this.#pick(['none', 'hand-over', 'take-over'] as const);
     if (way === 'none') return;
     this.#diary.push(way);
-    const [former, next] = [this.#leaderLabel, this.#leaderLabel === 'office' ? 'shop-1' : 'office'];
+    const [former, next] = [this.#leaderLabel, this.#leaderLabel === 'office' ? firstShop : 'office'];
     await this.#leader.ask('standby', 'add', next);
     await this.#leader.ask('rollout', '--wait', '--all');
     if (way === 'hand-over') await this.#leader.ask('hand-over', next);
@@ -181,12 +203,20 @@ class Team {
   async #commit(changes: Partial<Wishes>): Promise<void> {
     this.#diary.push(`commit ${JSON.stringify(changes)}`);
     this.#files = { ...this.#files, ...changes };
-    const { price, town, region, release, motto } = this.#files;
+    const { price, town, region, release, motto, notice } = this.#files;
+    // Only scripts read the slogans and the shops' own signs, which change with the motto.
     const settings = {
-      set: { price, motto, town: 'nowhere', password: { kind: 'password', env: 'PASSWORD' } },
+      set: {
+        price,
+        motto,
+        notice,
+        slogan: motto,
+        town: 'nowhere',
+        password: { kind: 'password', env: 'PASSWORD' },
+      },
       groups: {
         shops: { set: { 'app-till': { kind: 'app', file: 'till.yaml' }, ...this.#otherApps } },
-        north: { set: { region: 'north' } },
+        north: { set: { region: 'north', slogan: `${motto} north` } },
         south: { set: { region: 'south' } },
       },
       members: 'sites.csv',
@@ -195,7 +225,7 @@ class Team {
     const own = town === 'nowhere' ? '' : town;
     writeFileSync(
       this.#at('sites.csv'),
-      `label,groups,town\nshop-1,shops north,Picton\nshop-2,shops ${region},${own}\n`,
+      `label,groups,town,sign\n${firstShop},shops north,Picton,${motto}\n${secondShop},shops ${region},${own},${motto}\n`,
     );
     await this.#checkOut(release);
     const author = '-c user.name=Ana -c user.email=ana@example.org';
@@ -252,7 +282,7 @@ class Team {
   }
 
   async #runs({ release, price, town, region, password, motto }: Wishes): Promise<void> {
-    const path = join(this.#place.directory('shop-2'), 'till');
+    const path = join(this.#place.directory(secondShop), 'till');
     await expect
       .poll(() => existsSync(path) && readFileSync(path, 'utf8'), {
         ...patiently,
@@ -261,8 +291,8 @@ class Team {
       .toBe(`${release} ${price} ${town} ${region} ${password} ${motto}\n`);
   }
 
-  /** A change of the town may be its removal, and shop-2 is the only site that the south ever has. */
-  #another(subject: Subject | 'motto'): string {
+  /** A change of the town may be its removal, and the second shop is the only site that the south ever has. */
+  #another(subject: Subject | 'motto' | 'notice'): string {
     this.#count += 1;
     if (subject === 'region') return this.#files.region === 'north' ? 'south' : 'north';
     const isRemoval = subject === 'town' && this.#files.town !== 'nowhere' && this.#random.chance(0.6);

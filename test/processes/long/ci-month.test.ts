@@ -21,7 +21,7 @@ let place: Place;
 let work: string;
 let leader: Daemon;
 let token: string;
-/** clinic-1 and clinic-2 are invited into the north. The others enrol into the south. */
+/** The clinics 1 and 2, which go by these numbers, are invited into the north. The others enrol into the south. */
 const clinics: Daemon[] = [];
 /** The newest commit. */
 let file: Required<Level> & { groups: { north: Level; south?: Level }; members?: { [label: string]: Level } };
@@ -77,7 +77,7 @@ async function green(...releases: string[]): Promise<string> {
 }
 
 async function addClinic(how: 'invited' | 'enrolled'): Promise<void> {
-  const label = `clinic-${clinics.length + 1}`;
+  const label = String(clinics.length + 1);
   const clinic = await place.start(label, { argv: how === 'enrolled' ? ['--join', token] : [] });
   clinics.push(clinic);
   if (how === 'invited') {
@@ -141,7 +141,7 @@ describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
   });
 
   it("is green for one site's own value", async () => {
-    file.members = { 'clinic-2': { set: { release: 'own' } } };
+    file.members = { 2: { set: { release: 'own' } } };
     await green('v2', 'own', 'v2');
   });
 
@@ -154,9 +154,10 @@ describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
     await green('north-1', 'own', 'v2');
   });
 
-  it('is green for a new param', async () => {
+  it('is green for a new param that only scripts read, which two clinics try', async () => {
     file.set.motto = 'kia ora';
     expect(await green('north-1', 'own', 'v2')).toContain('No app follows the change of motto');
+    expect(await leader.ask('trial')).toMatchObject({ trial: { state: 'promoted', members: [{}, {}] } });
   });
 
   it('is red for a commit that is reverted during its bake time, and green for a preview and for the revert', async () => {
@@ -187,7 +188,7 @@ describe("the manual's CI job", { timeout: 4 * deadlineMs }, () => {
   });
 
   it('is green after a revocation', async () => {
-    await leader.ask('grove', 'revoke', 'clinic-2');
+    await leader.ask('grove', 'revoke', '2');
     file.groups.north.set = { release: 'north-3' };
     await green('north-3', 'own', 'v4', 'v4');
   });
