@@ -39,8 +39,8 @@ it('memory is given back after an idle minute, and not after a busy one', async 
   expect(await notesOf(steps)).toEqual(['kept', 'kept', 'given back', 'given back']);
 });
 
-it('a slow machine is idle when a minute is as quiet as its quietest', async () => {
-  const steps = 'work(); for (busyMs of [900, 2000, 1000]) wait(60);';
+it('a slow machine is idle when it allocates little, and steady work is not', async () => {
+  const steps = 'busyMs = 900; work(); wait(60); work(); wait(60); wait(60);';
   expect(await notesOf(steps)).toEqual(['kept', 'kept', 'given back']);
 });
 
