@@ -131,6 +131,8 @@ it.each(seeds)(
       }
       // The operator ends the processes that hang. After that, every replica must come to run the values in force.
       workers.tried = undefined;
+      // A process that is still busy with the tried value may yet hang.
+      await pass(2_500);
       for (const one of workers.objectors) one.stop();
       await pass(75_000, 1_500);
       expect(
