@@ -12,9 +12,9 @@ import { chromiumPrograms } from '../system-needs.mjs';
 export async function openPage(machine, view) {
   const program = chromiumPrograms.find((path) => existsSync(path));
   assert.ok(program, 'this needs Chromium: apt-get install chromium-headless-shell');
-  await machine.run('systemd-run --unit page -p StandardOutput=file:/root/page.url seedling-ctl page');
-  await machine.shows('cat page.url', /^http/);
-  const address = /^\S+/.exec(machine.read('page.url'))?.[0];
+  await machine.run('systemd-run --unit page -p StandardOutput=file:/srv/page.url seedling-ctl page');
+  await machine.shows('cat /srv/page.url', /^http/);
+  const address = /^\S+/.exec(machine.read('/srv/page.url'))?.[0];
   const executablePath = join(machine.root, '../chromium');
   const starter = `#!/bin/sh\nexec nsenter --net=${machine.network} ${program} "$@"\n`;
   writeFileSync(executablePath, starter, { mode: 0o755 });
