@@ -17,9 +17,11 @@ const hostTests = testsIn(
   'deploy/helper',
   'host',
   'interop',
+  'library',
+  'monitoring',
+  'node/transport',
   'settings',
   'threats',
-  'transport',
 );
 /** They explore the machines and simulate groves, for minutes. */
 const computingTests = testsIn('models', 'simulation');
@@ -52,7 +54,7 @@ const pathWithoutNpm = (process.env.PATH ?? '')
 /** A worker lives only while files of its project follow each other. */
 const projectsInOrder = ['processes', 'computing-mocks', 'computing', 'host', 'quick'];
 /** In these folders a small file can take half a minute. Started last, it would run while the other workers have nothing to do. */
-const slowFolders = /\/test\/(?:actors|deploy\/\w+\/actors|daemon|main-way)\//;
+const slowFolders = /\/test\/(?:actors|deploy\/\w+\/actors|daemon|library|monitoring|main-way)\//;
 
 class LongFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -7,7 +7,7 @@ import { type AnyActorLogic, type AnyActorRef, enqueueActions } from 'xstate';
 import type { ChildNews, ChildStart, ChildTerms } from '../machines/child-events.ts';
 import { sendFrom } from '../machines/index.ts';
 import type { SupervisorContext } from '../machines/supervisor/supervisor-context.ts';
-import { assert } from '../src/protocol/index.ts';
+import { assert } from '../src/node/protocol/index.ts';
 import type { Child, Children } from './extension.ts';
 import { actorOfEachSystem } from './per-node.ts';
 

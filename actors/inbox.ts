@@ -18,7 +18,7 @@ import {
   type NonReducibleUnknown,
 } from 'xstate';
 import { sendFrom } from '../machines/index.ts';
-import type { Clock } from '../src/ports/index.ts';
+import type { Clock } from '../src/node/ports/index.ts';
 import { Timer } from './timers.ts';
 
 type Scope<Event extends EventObject, Input> = Parameters<

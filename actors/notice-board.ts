@@ -8,7 +8,7 @@
  */
 import type { AnyActorRef } from 'xstate';
 import type { LifeNotice, LinksNotice } from '../machines/notices.ts';
-import { memoized, type RelayFacts, type TreeState } from '../src/protocol/index.ts';
+import { memoized, type RelayFacts, type TreeState } from '../src/node/protocol/index.ts';
 
 type System = AnyActorRef['system'];
 

@@ -1,8 +1,8 @@
 /**
  * Turns a store error into an answer for the machine. All other errors are programming errors and are thrown again.
  */
-import type { Note, NotesAccess } from '../src/ports/index.ts';
-import { isError } from '../src/protocol/index.ts';
+import type { Note, NotesAccess } from '../src/node/ports/index.ts';
+import { isError } from '../src/node/protocol/index.ts';
 import type { GroveLog } from './grove-ports.ts';
 
 /** Whether the store threw this error: store errors have a code and a message for operators. */

@@ -1,7 +1,7 @@
 /** The only file in `actors/` that sets the clock's timers. No actor's code runs in them: `inbox.ts` says why. */
 import type { AnyActorRef, EventObject } from 'xstate';
 import { sendFrom } from '../machines/index.ts';
-import type { Clock } from '../src/ports/index.ts';
+import type { Clock } from '../src/node/ports/index.ts';
 
 /** A reusable timer, created by `Inbox.timer`. */
 export class Timer {

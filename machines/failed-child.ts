@@ -5,7 +5,7 @@
  * transition can forget it. An error can quote its input, so the message of an actor that holds secrets in plain text is left out.
  */
 import type { AnyActorRef, AnyEventObject } from 'xstate';
-import { errorClass, errorText, isError, printable } from '../src/protocol/index.ts';
+import { errorClass, errorText, isError, printable } from '../src/node/protocol/index.ts';
 import { orphansOf } from './actor-of-node.ts';
 
 /** The fields of the log's line about a failed actor. */

@@ -1,12 +1,12 @@
 /** The input and the events of the tree and of the reports. Their logic is in `actors/gossip`. */
-import type { TreeEvent } from '../src/protocol/gossip/broadcast-tree.ts';
+import type { TreeEvent } from '../src/node/protocol/gossip/broadcast-tree.ts';
 import type {
   RelayEvent,
   RelayMembership,
   RelayState,
   RelayTimer,
-} from '../src/protocol/reports/report-relay.ts';
-import type { ReportsMessage } from '../src/protocol/types.ts';
+} from '../src/node/protocol/reports/report-relay.ts';
+import type { ReportsMessage } from '../src/node/protocol/types.ts';
 import type { Membership } from './events.ts';
 import type { LinkEnded } from './peer/peer-events.ts';
 

@@ -2,7 +2,7 @@
  * The events that operators can subscribe to. Their names are stable, and they never contain values of params. The
  * supervisor emits them; the event log adds an id and a time, stores them and streams them.
  */
-import type { RequestActor } from '../src/protocol/types.ts';
+import type { RequestActor } from '../src/node/protocol/types.ts';
 
 interface GroveEventShapes {
   /** A payload came over a link and its signature is good. */

@@ -1,5 +1,5 @@
 /** The events of the actor that tells the leader of replaced payloads. */
-import type { ReplacedMessage, SetAsideMessage } from '../src/protocol/types.ts';
+import type { ReplacedMessage, SetAsideMessage } from '../src/node/protocol/types.ts';
 import type { GroveEvent } from './grove-events.ts';
 
 /** The events for operators that the replaced actor receives too. */

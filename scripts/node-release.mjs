@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { refuseOlderNode } from '../src/protocol/node-release.ts';
+import { refuseOlderNode } from '../src/node/protocol/node-release.ts';
 import { processorOf } from './package-contents.mjs';
 
 /** @typedef {'x64' | 'arm64'} Processor */

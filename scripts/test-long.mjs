@@ -99,7 +99,7 @@ const steps = [
     options: [
       'run',
       'test/actors/leaks',
-      'test/transport/limits',
+      'test/node/transport/limits',
       'test/deploy/apps/hook-runner',
       '-t',
       'leave',

@@ -14,7 +14,7 @@ const good = {
   'docs/spec/grove.md': '# Grove\n\n**g[seq.order]** The higher number wins.\n',
   'docs/spec/transport.md': '**t[tls.mutual]** Both sides show a key.\n',
   'machines/a.ts': `// ${tag('g', 'impl', 'seq.order')}\n`,
-  'src/transport/a.ts': `// ${tag('t', 'impl', 'tls.mutual')}\n`,
+  'src/node/transport/a.ts': `// ${tag('t', 'impl', 'tls.mutual')}\n`,
   'test/a.test.ts': `// ${tag('g', 'verify', 'seq.order')} ${tag('t', 'verify', 'tls.mutual')}\n`,
 };
 

@@ -160,23 +160,35 @@ describe('the check of imports', () => {
     ],
     ['a machine that re-exports an actor', 'machines/a.ts', "export * from '../actors/index.ts';"],
     ['a machine that names an actor in a type', 'machines/a.ts', "type B = import('../actors/index.ts').B;"],
-    ['a machine that imports a port', 'machines/a.ts', "import type { Clock } from '../src/ports/index.ts';"],
+    [
+      'a machine that imports a port',
+      'machines/a.ts',
+      "import type { Clock } from '../src/node/ports/index.ts';",
+    ],
     [
       'a rule of the protocol that imports the fleet',
-      'src/protocol/a.ts',
+      'src/node/protocol/a.ts',
       "import { x } from '../fleet/index.ts';",
     ],
-    ['a rule that imports xstate', 'src/protocol/a.ts', "import { assign } from 'xstate';"],
-    ['a rule in a folder that imports Node', 'src/protocol/deep/a.ts', "import { hash } from 'node:crypto';"],
-    ['a port that imports its adapter', 'src/ports/a.ts', "import type { B } from '../transport/index.ts';"],
+    ['a rule that imports xstate', 'src/node/protocol/a.ts', "import { assign } from 'xstate';"],
+    [
+      'a rule in a folder that imports Node',
+      'src/node/protocol/deep/a.ts',
+      "import { hash } from 'node:crypto';",
+    ],
+    [
+      'a port that imports its adapter',
+      'src/node/ports/a.ts',
+      "import type { B } from '../transport/index.ts';",
+    ],
     [
       'quiche outside the transport',
       'src/daemon/a.ts',
       "import quiche from '@matrixai/quic/native/quiche.js';",
     ],
     ['SQLite outside the store', 'actors/a.ts', "import Database from 'better-sqlite3';"],
-    ['the store in the transport', 'src/transport/a.ts', "import { open } from '../store/index.ts';"],
-    ['a built-in module without its prefix', 'src/store/a.ts', "import { join } from 'path';"],
+    ['the store in the transport', 'src/node/transport/a.ts', "import { open } from '../store/index.ts';"],
+    ['a built-in module without its prefix', 'src/node/store/a.ts', "import { join } from 'path';"],
     ['Node in the page', 'src/inspector/web/a.tsx', "import { join } from 'node:path';"],
     ['the server in the page', 'src/inspector/web/a.tsx', "import { serve } from '../server.ts';"],
     ['a value that avoids the door', 'src/daemon/a.ts', "import { open } from '../store/open.ts';"],
@@ -185,7 +197,7 @@ describe('the check of imports', () => {
       'src/daemon/a.ts',
       "import { type A, b } from '../store/open.ts';",
     ],
-    ['a value of a contract file', 'actors/a.ts', "import { b } from '../src/transport/types.ts';"],
+    ['a value of a contract file', 'actors/a.ts', "import { b } from '../src/node/transport/types.ts';"],
     ['a file in no layer', 'src/elsewhere/a.ts', 'export const a = 1;'],
   ])('finds %s', (_title, path, text) => {
     expect(checkImports(treeOf({ [path]: `${text}\n` }))).toEqual([
@@ -195,9 +207,9 @@ describe('the check of imports', () => {
 
   it('lets types of contracts, doors and files of the same layer pass', () => {
     const text = [
-      "import type { Endpoint } from '../src/transport/types.ts';",
-      "import type { Json } from '../src/protocol/types.ts';",
-      "import { limits } from '../src/protocol/index.ts';",
+      "import type { Endpoint } from '../src/node/transport/types.ts';",
+      "import type { Json } from '../src/node/protocol/types.ts';",
+      "import { limits } from '../src/node/protocol/index.ts';",
       "import { b } from './b.ts';",
       "import { setup } from 'xstate';",
     ].join('\n');
@@ -244,13 +256,13 @@ it('finds the patterns whose files have gone', () => {
 describe('the check of circles', () => {
   it('finds files that import each other over a third one, once, and lets two ways to one file pass', () => {
     const tree = treeOf({
-      'src/store/a.ts': "import { b } from './b.ts';\nimport { c } from './deep/c.ts';\n",
-      'src/store/b.ts': "import { c } from './deep/c.ts';\n",
-      'src/store/deep/c.ts': "import type { D } from '../d.ts';\n",
-      'src/store/d.ts': "export * from './b.ts';\n",
+      'src/node/store/a.ts': "import { b } from './b.ts';\nimport { c } from './deep/c.ts';\n",
+      'src/node/store/b.ts': "import { c } from './deep/c.ts';\n",
+      'src/node/store/deep/c.ts': "import type { D } from '../d.ts';\n",
+      'src/node/store/d.ts': "export * from './b.ts';\n",
     });
     expect(checkCircles(tree)).toEqual([
-      'src/store/b.ts:1 imports itself: src/store/b.ts → src/store/deep/c.ts → src/store/d.ts → src/store/b.ts',
+      'src/node/store/b.ts:1 imports itself: src/node/store/b.ts → src/node/store/deep/c.ts → src/node/store/d.ts → src/node/store/b.ts',
     ]);
   });
 });
@@ -259,7 +271,7 @@ describe('the check of exported names', () => {
   it.each(['const b = 1, a = 2;', 'function a() {}', 'class a {}', 'interface a {}', 'type a = 1;'])(
     'finds a second definition in `export %s`',
     (text) => {
-      const tree = treeOf({ 'actors/a.ts': 'export const a = 1;', 'src/store/b.ts': `export ${text}` });
+      const tree = treeOf({ 'actors/a.ts': 'export const a = 1;', 'src/node/store/b.ts': `export ${text}` });
       expect(checkExportedNames(tree)).toEqual([expect.stringContaining('b.ts:1 exports a, as actors/a.ts')]);
     },
   );
@@ -297,13 +309,13 @@ describe('the check of globals', () => {
 
   it('finds timers that come in by an import', () => {
     const text = "import { setTimeout as wait } from 'node:timers/promises';\n";
-    expect(checkGlobals(treeOf({ 'src/store/a.ts': text }))).toHaveLength(1);
+    expect(checkGlobals(treeOf({ 'src/node/store/a.ts': text }))).toHaveLength(1);
   });
 
   it('lets a port of the same name pass, a date of a given time, and the layers that own the world', () => {
     const port = 'clock.setTimeout(run, 5); const b = { setTimeout: c }; const d = new Date(5);';
     const types = 'interface Clock { setTimeout(run: () => void): number }';
-    expect(checkGlobals(treeOf({ 'actors/a.ts': port, 'src/ports/a.ts': types }))).toEqual([]);
+    expect(checkGlobals(treeOf({ 'actors/a.ts': port, 'src/node/ports/a.ts': types }))).toEqual([]);
     expect(checkGlobals(treeOf({ 'src/daemon/a.ts': 'setTimeout(run, process.env.A);' }))).toEqual([]);
   });
 });
@@ -332,8 +344,9 @@ describe('the checks of documents', () => {
     const table =
       '# Refusals\n| `not_found` | |\n# Abort reasons\n| `late` | |\n| `gone` | |\n# Close codes\n| 0 | `ok` | |\n# Exit codes\n| 0 | `done` | |\n';
     const tree = treeOf({
-      'src/protocol/types.ts': types,
-      'src/protocol/wire/close-codes.ts': 'export const closeCodes = { ok: 0, shuttingDown: 7 } as const;',
+      'src/node/protocol/types.ts': types,
+      'src/node/protocol/wire/close-codes.ts':
+        'export const closeCodes = { ok: 0, shuttingDown: 7 } as const;',
       'src/cli/exit.ts': 'export const exitCodes = { done: 0, refused: 1 } as const;',
       'docs/reference/errors.md': table,
     });
@@ -348,7 +361,7 @@ describe('the checks of documents', () => {
 
   it('find a problem that is not explained, and one that is explained and never reported', () => {
     const tree = treeOf({
-      'src/protocol/problems/problem-table.ts': 'export const problemTable = { fork: {}, holding: {} };',
+      'src/node/protocol/problems/problem-table.ts': 'export const problemTable = { fork: {}, holding: {} };',
       'docs/operating/problems.md':
         '### Problems\n| `fork` | two |\n| `flood` | water |\n### Keys\n| `other` | no |\n',
     });

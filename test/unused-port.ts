@@ -7,7 +7,7 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { isCode } from '../src/files/index.ts';
+import { isCode } from '../src/support/files/index.ts';
 
 const firstPort = 12_000;
 const portsCount = 10_000;

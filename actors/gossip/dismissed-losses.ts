@@ -1,7 +1,7 @@
 /** Carries the dismissal of a loss from the leader to the member that had the loss. See `report-healing.ts`. */
 
-import { healingNote } from '../../src/ports/index.ts';
-import { dismissedIn, healingOf, type RelayState } from '../../src/protocol/index.ts';
+import { healingNote } from '../../src/node/ports/index.ts';
+import { dismissedIn, healingOf, type RelayState } from '../../src/node/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { orWarning } from '../store-failure.ts';
 import type { Reporter } from './reporter.ts';

@@ -5,7 +5,7 @@ import {
   hideSecrets,
   reasonText,
   sealReason,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
 export type SealReason = (app: string, reason: AppReason, leaderKey: string) => string | null;

@@ -3,7 +3,7 @@
  * states to draw, so they are no statecharts.
  */
 import type { ActorLogic, AnyActorRef, AnyActorScope, EventObject, Snapshot } from 'xstate';
-import type { Clock } from '../../src/ports/index.ts';
+import type { Clock } from '../../src/node/ports/index.ts';
 import { resourcesOf } from '../per-node.ts';
 import { raiseLater } from '../timers.ts';
 

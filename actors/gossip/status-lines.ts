@@ -12,8 +12,8 @@ import {
   sealedStatusOf,
   sealStatus,
   statusText,
-} from '../../src/protocol/index.ts';
-import type { Report } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Report } from '../../src/node/protocol/types.ts';
 import type { ReportPart } from '../extension.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import { whenStoreFails } from '../store-failure.ts';

@@ -5,7 +5,7 @@
  * once, but shrinks only a few times an hour. In between, the name of an ended watcher stays listed, which does no harm: at worst
  * this node tries a value that it no longer needs.
  */
-import { watchedNamesMax } from '../../src/protocol/index.ts';
+import { watchedNamesMax } from '../../src/node/protocol/index.ts';
 
 const shrinksMax = 6;
 const shrinksWithinMs = 60 * 60_000;

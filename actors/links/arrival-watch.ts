@@ -1,6 +1,6 @@
 /** Watches the bytes of a payload arrive over a link, for the join and for the tree. Bytes are counted only while one of the two waits for a payload. */
 import type { ArrivalInput, LinkReceiving } from '../../machines/supervisor/join-events.ts';
-import type { Clock, Link } from '../../src/ports/index.ts';
+import type { Clock, Link } from '../../src/node/ports/index.ts';
 import {
   arrivalBytesMax,
   arrivalLookMs,
@@ -8,7 +8,7 @@ import {
   arrivalStartBytes,
   type ByteCount,
   keepsLeastRate,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 

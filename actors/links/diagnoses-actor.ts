@@ -1,6 +1,6 @@
 /**
  * This node's part in diagnoses: it asks as the leader, forwards as a hub, and answers as the member. A ping is the first half of one.
- * `src/protocol/wire/diagnosis.ts` has the four steps.
+ * `src/node/protocol/wire/diagnosis.ts` has the four steps.
  *
  * What must always hold: a node takes each step of an exchange once, in order, signed by its author, and from its neighbour on the route. So
  * no member can make a hub send anything that the leader did not ask for. The plain output is in no event, because the inspector shows events.
@@ -22,7 +22,7 @@ import {
   sealDiagnosis,
   signDiagnosis,
   signOfLife,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import type { GroveSystem, NodeParts } from '../system-types.ts';

@@ -1,6 +1,6 @@
 /** One dial, or one probe, of one address as an actor. */
 import type { AddressProbed, AddressToAttempt, DialAddressInput } from '../../machines/dial/dial-events.ts';
-import { type PeerTarget, parseNamedAddress } from '../../src/protocol/index.ts';
+import { type PeerTarget, parseNamedAddress } from '../../src/node/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 

@@ -1,9 +1,13 @@
 /** Hands the `enrolment` messages of the wires to the enrolment service, which lives outside the actor system. */
 import { enrolmentsName, sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { EnrolmentHeard, LinkEnded, LinkReady } from '../../machines/peer/peer-events.ts';
-import type { EnrolmentLines, EnrolmentListener, EnrolmentPeer } from '../../src/ports/enrolment-lines.ts';
-import type { Link } from '../../src/ports/index.ts';
-import type { EnrolmentMessage } from '../../src/protocol/index.ts';
+import type {
+  EnrolmentLines,
+  EnrolmentListener,
+  EnrolmentPeer,
+} from '../../src/node/ports/enrolment-lines.ts';
+import type { Link } from '../../src/node/ports/index.ts';
+import type { EnrolmentMessage } from '../../src/node/protocol/index.ts';
 import { callbackActor } from '../inbox.ts';
 
 type EnrolmentNeeds = { readonly enrolments: WiredEnrolmentLines; readonly links: ReadonlyMap<string, Link> };

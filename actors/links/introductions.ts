@@ -9,7 +9,7 @@ import {
   memberFingerprints,
   provenCapacity,
   type RosterMessage,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';

@@ -5,8 +5,8 @@
 import type { LinkAccepted, LinkReject, TrustSet, WorldChanged } from '../../machines/events.ts';
 import type { ToReports } from '../../machines/gossip-events.ts';
 import { linksName, peerName, reportsName, sendFrom } from '../../machines/index.ts';
-import type { Clock, Host, Link } from '../../src/ports/index.ts';
-import { closeCodes, isListed, revokedReason } from '../../src/protocol/index.ts';
+import type { Clock, Host, Link } from '../../src/node/ports/index.ts';
+import { closeCodes, isListed, revokedReason } from '../../src/node/protocol/index.ts';
 import { callbackActor, type Inbox } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { removalOf } from '../payloads/removal-of.ts';

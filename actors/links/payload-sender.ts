@@ -4,8 +4,8 @@
  */
 
 import type { SendVersion } from '../../machines/peer/peer-events.ts';
-import type { Link } from '../../src/ports/index.ts';
-import { announceFirstBytesMax, lineBytesMax } from '../../src/protocol/index.ts';
+import type { Link } from '../../src/node/ports/index.ts';
+import { announceFirstBytesMax, lineBytesMax } from '../../src/node/protocol/index.ts';
 import type { Inbox } from '../inbox.ts';
 import type { CachedPayload, PayloadCache } from '../payloads/payload-cache.ts';
 import type { SendSlots } from './send-slots.ts';

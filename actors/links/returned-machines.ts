@@ -2,13 +2,13 @@
  * Notices a replaced machine that still runs. Its apps may serve customers and take data, although the grove no longer reaches them. The
  * machine itself cannot report that, so the node that refuses its key does.
  */
-import { declareNote } from '../../src/ports/index.ts';
+import { declareNote } from '../../src/node/ports/index.ts';
 import {
   type ReturnedMachine,
   returnedMachinesMax,
   returnShownMs,
   upstreamPrefixOf,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import { lastRemovedNote } from '../payloads/commit.ts';

@@ -5,7 +5,7 @@
  */
 import type { AnyActorRef } from 'xstate';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
-import type { DiagnosisMessage, RunMessage } from '../../src/protocol/index.ts';
+import type { DiagnosisMessage, RunMessage } from '../../src/node/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';
 

@@ -2,14 +2,14 @@
  * Bounds the payloads that wait in a node's send buffers. A hub that sent a long payload to a thousand members at
  * once would hold a copy for each of them.
  */
-import type { Clock, Link } from '../../src/ports/index.ts';
+import type { Clock, Link } from '../../src/node/ports/index.ts';
 import {
   assert,
   closeCodes,
   highestLimits,
   keepsLeastRate,
   versionLineBytesMax,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import type { Inbox } from '../inbox.ts';
 import type { Timer } from '../timers.ts';
 

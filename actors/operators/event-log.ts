@@ -4,10 +4,10 @@
  */
 
 import type { AnyOperatorEvent } from '../../machines/grove-events.ts';
-import type { Clock, EventDelivery, GroveStore, StoredEvent } from '../../src/ports/index.ts';
-import type { VersionHead } from '../../src/ports/store.ts';
-import { formatTimestamp } from '../../src/protocol/index.ts';
-import type { Json } from '../../src/protocol/types.ts';
+import type { Clock, EventDelivery, GroveStore, StoredEvent } from '../../src/node/ports/index.ts';
+import type { VersionHead } from '../../src/node/ports/store.ts';
+import { formatTimestamp } from '../../src/node/protocol/index.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 import type { GroveLog } from '../grove-ports.ts';
 import type { Inbox } from '../inbox.ts';
 import { storeFailureOf, whenStoreFails } from '../store-failure.ts';

@@ -1,5 +1,5 @@
 /** One subscriber of the event log: its position, its backpressure, and the gap of events that it missed. */
-import type { EventDelivery, StoredEvent } from '../../src/ports/index.ts';
+import type { EventDelivery, StoredEvent } from '../../src/node/ports/index.ts';
 
 /** The event log as a subscriber reads it. */
 export interface EventSource {

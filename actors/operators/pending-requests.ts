@@ -2,8 +2,8 @@
  * Keeps the callbacks of pending operator requests. Each is answered exactly once, at the latest when the node
  * stops.
  */
-import { refuse } from '../../src/protocol/index.ts';
-import type { Json, Refusal, Result } from '../../src/protocol/types.ts';
+import { refuse } from '../../src/node/protocol/index.ts';
+import type { Json, Refusal, Result } from '../../src/node/protocol/types.ts';
 
 export type SettledRequest = Result<{ readonly [key: string]: Json }, Refusal>;
 

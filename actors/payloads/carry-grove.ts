@@ -7,8 +7,8 @@ import {
   draftPayload,
   type SecretToSet,
   wrapCarried,
-} from '../../src/protocol/index.ts';
-import type { Member, Payload, Refusal, Result } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Member, Payload, Refusal, Result } from '../../src/node/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { fileRecordAt } from './file-notes.ts';
 import { inTurns } from './prepare-keys.ts';

@@ -1,7 +1,12 @@
 /** A change as one line of the audit log. Values of params are not repeated there. */
 import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
-import { describeRetry, isFingerprint, requestKind, shortFingerprint } from '../../src/protocol/index.ts';
-import type { Place, SettingsEdit } from '../../src/protocol/types.ts';
+import {
+  describeRetry,
+  isFingerprint,
+  requestKind,
+  shortFingerprint,
+} from '../../src/node/protocol/index.ts';
+import type { Place, SettingsEdit } from '../../src/node/protocol/types.ts';
 
 const waitingVerbs = { displaced: 'overtake', joined: 'join', dropped: 'abort' };
 

@@ -8,9 +8,9 @@
  * What must always hold: a label is recorded for a key only by an admin's `invite` or `rename`.
  */
 import type { PublishRequest } from '../../machines/publisher/publisher-events.ts';
-import type { GroveStore } from '../../src/ports/index.ts';
-import type { LabelOrigin } from '../../src/protocol/index.ts';
-import type { Member, Payload } from '../../src/protocol/types.ts';
+import type { GroveStore } from '../../src/node/ports/index.ts';
+import type { LabelOrigin } from '../../src/node/protocol/index.ts';
+import type { Member, Payload } from '../../src/node/protocol/types.ts';
 
 // g[impl secret.own-label]
 /** For a valid change on top of `before`. A rename to the label that the member has confirms that label, whoever had it earlier. */

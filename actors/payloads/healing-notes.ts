@@ -1,7 +1,7 @@
 /** Reads the notes that a healing leaves in the store, and derives the store's problem codes for reports. */
-import type { GroveFloor, GroveStore } from '../../src/ports/index.ts';
-import { declareNote, rejoinRouteNote } from '../../src/ports/index.ts';
-import type { StoreCondition } from '../../src/ports/store-care.ts';
+import type { GroveFloor, GroveStore } from '../../src/node/ports/index.ts';
+import { declareNote, rejoinRouteNote } from '../../src/node/ports/index.ts';
+import type { StoreCondition } from '../../src/node/ports/store-care.ts';
 
 /** On the leader: by fingerprint of a member, the id of its loss that an operator has seen. */
 export const dismissedLossesNote = declareNote<{ readonly [fingerprint: string]: string }>(

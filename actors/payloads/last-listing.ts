@@ -1,7 +1,7 @@
 /** Finds stored payloads: the newest one that lists a node, and the one that an operator names. */
-import type { GroveStore, StoredVersion } from '../../src/ports/index.ts';
-import { payloadView, refuse, unknownParts } from '../../src/protocol/index.ts';
-import type { Member, Payload, Refusal, Result, VersionId } from '../../src/protocol/types.ts';
+import type { GroveStore, StoredVersion } from '../../src/node/ports/index.ts';
+import { payloadView, refuse, unknownParts } from '../../src/node/protocol/index.ts';
+import type { Member, Payload, Refusal, Result, VersionId } from '../../src/node/protocol/types.ts';
 
 /** Payloads read per query. Few are needed, because the last payload but one usually lists a removed node. */
 const readAtOnce = 2;

@@ -1,7 +1,7 @@
 /** What a node notes about leaders when it stores a payload: who made the recovery key, where it is, and whether a removed key leads. */
-import type { GroveStore, NoteChanges } from '../../src/ports/index.ts';
-import { declareNote } from '../../src/ports/index.ts';
-import type { RemovedLeader } from '../../src/protocol/index.ts';
+import type { GroveStore, NoteChanges } from '../../src/node/ports/index.ts';
+import { declareNote } from '../../src/node/ports/index.ts';
+import type { RemovedLeader } from '../../src/node/protocol/index.ts';
 import {
   hasUsedRecoveryKey,
   payloadView,
@@ -11,8 +11,8 @@ import {
   recoveryKeyOrigin,
   removedLeaderAfter,
   termChainOf,
-} from '../../src/protocol/index.ts';
-import type { Payload } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Payload } from '../../src/node/protocol/types.ts';
 import { storedVersions } from './last-listing.ts';
 
 export const removedLeaderNote = declareNote<RemovedLeader | null>('removedLeader', null);

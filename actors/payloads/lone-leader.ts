@@ -7,10 +7,10 @@
  * The facts are read when a change is drafted, not when it is asked for: a change may wait 30 s, and members speak in that time.
  */
 import { isAhead } from '../../machines/index.ts';
-import type { GroveStore, NoteChanges } from '../../src/ports/index.ts';
-import { declareNote, rejoinRouteNote } from '../../src/ports/index.ts';
-import { isListed } from '../../src/protocol/index.ts';
-import type { Payload } from '../../src/protocol/types.ts';
+import type { GroveStore, NoteChanges } from '../../src/node/ports/index.ts';
+import { declareNote, rejoinRouteNote } from '../../src/node/ports/index.ts';
+import { isListed } from '../../src/node/protocol/index.ts';
+import type { Payload } from '../../src/node/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 import type { Needs } from '../node-resources.ts';
 import type { Notices } from '../notice-board.ts';

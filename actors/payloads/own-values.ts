@@ -1,13 +1,13 @@
 /** The rows of a payload that this node's apps can follow: the node's own values and its label. */
-import type { FollowedRows } from '../../src/ports/index.ts';
+import type { FollowedRows } from '../../src/node/ports/index.ts';
 import {
   changedSecrets,
   diffParams,
   memberLabelName,
   paramRows,
   payloadFor,
-} from '../../src/protocol/index.ts';
-import type { Param, Payload } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Param, Payload } from '../../src/node/protocol/types.ts';
 import type { GrovePorts } from '../grove-ports.ts';
 
 // g[impl levels.removal]

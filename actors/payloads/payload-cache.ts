@@ -2,7 +2,7 @@
  * Verified payloads in memory, by hash. Machines name a payload by its hash, and actors take its bytes from here.
  * Each payload is encoded as a line once for all links.
  */
-import type { GroveStore, KeptPayload, Signer } from '../../src/ports/index.ts';
+import type { GroveStore, KeptPayload, Signer } from '../../src/node/ports/index.ts';
 import {
   canonicalBytes,
   encodeRoster,
@@ -13,8 +13,8 @@ import {
   readCapacity,
   splicesMaxOf,
   versionLineBytes,
-} from '../../src/protocol/index.ts';
-import type { JsonObject, Payload, VersionId } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { JsonObject, Payload, VersionId } from '../../src/node/protocol/types.ts';
 import type { PatchBase, PayloadWork } from './payload-work.ts';
 
 /** Room for the newest payload, its predecessor, both sides of a fork, and some candidates. */

@@ -16,8 +16,8 @@ import {
   payloadLimits,
   reportSignedBytes,
   spkiOfKey,
-} from '../../src/protocol/index.ts';
-import type { Json, PatchMessage, Report, Splice, VersionMessage } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Json, PatchMessage, Report, Splice, VersionMessage } from '../../src/node/protocol/types.ts';
 
 export interface PayloadWork {
   /** The size limits of payloads and lines. */

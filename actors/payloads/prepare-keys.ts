@@ -9,8 +9,8 @@ import {
   openReserve,
   planKeys,
   publishQueueMax,
-} from '../../src/protocol/index.ts';
-import type { Change, Payload } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Change, Payload } from '../../src/node/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 import { baseOfChange } from './base-of-change.ts';
 import type { CachedPayload } from './payload-cache.ts';

@@ -1,6 +1,6 @@
 /** Finds the payload that removed a former member. No other payload may be sent to that member. */
-import { isNextVersion, judgeDescent, payloadView } from '../../src/protocol/index.ts';
-import type { Payload, VersionId } from '../../src/protocol/types.ts';
+import { isNextVersion, judgeDescent, payloadView } from '../../src/node/protocol/index.ts';
+import type { Payload, VersionId } from '../../src/node/protocol/types.ts';
 import type { GroveLog, GrovePorts } from '../grove-ports.ts';
 import { orWarning } from '../store-failure.ts';
 import { previousSeqs } from './stored-history.ts';

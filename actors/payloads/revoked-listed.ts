@@ -5,7 +5,7 @@
  * secret. A secret that such a member has got since was accepted by an operator, and so ends the matter.
  */
 
-import { declareNote } from '../../src/ports/index.ts';
+import { declareNote } from '../../src/node/ports/index.ts';
 import {
   allValues,
   guarded,
@@ -13,8 +13,8 @@ import {
   meantReaders,
   type Refused,
   someOf,
-} from '../../src/protocol/index.ts';
-import type { Member, Payload } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Member, Payload } from '../../src/node/protocol/types.ts';
 import type { Needs } from '../node-resources.ts';
 
 interface MembersBack {

@@ -1,8 +1,8 @@
 /** Reads the grove in the store: at the start, after a healing, and when the node returns to it after a failed change of groves. */
 import type { EventObject } from 'xstate';
 import type { GroveResume, StoreReopened } from '../../machines/events.ts';
-import type { PeerRow } from '../../src/ports/index.ts';
-import { declareNote, rejoinRouteNote } from '../../src/ports/index.ts';
+import type { PeerRow } from '../../src/node/ports/index.ts';
+import { declareNote, rejoinRouteNote } from '../../src/node/ports/index.ts';
 import { storedReports } from '../gossip/signed-reports.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';

@@ -1,6 +1,6 @@
 /** Hashes a received payload and verifies its signature. The applier's machine decides about the result. */
 import type { CandidateVerified, VerifyInput } from '../../machines/applier/applier-actors.ts';
-import type { GroveFloor, GroveStore } from '../../src/ports/index.ts';
+import type { GroveFloor, GroveStore } from '../../src/node/ports/index.ts';
 import {
   beginnersOf,
   canonicalText,
@@ -10,7 +10,7 @@ import {
   type TermsPins,
   verifyDigest,
   verifyTerms,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import type { Needs } from '../node-resources.ts';
 import { currentFloor } from './what-ends.ts';
 

@@ -1,7 +1,7 @@
 /** Finds what a commit replaces: a payload that may have to be reported to the leader, or a whole grove, whose floor is kept. */
-import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/ports/index.ts';
-import { beginnersOf, judgeDescent, readSuccession, termChainOf } from '../../src/protocol/index.ts';
-import type { Member, Payload } from '../../src/protocol/types.ts';
+import type { GroveFloor, GroveStore, PayloadCommit } from '../../src/node/ports/index.ts';
+import { beginnersOf, judgeDescent, readSuccession, termChainOf } from '../../src/node/protocol/index.ts';
+import type { Member, Payload } from '../../src/node/protocol/types.ts';
 import type { CachedPayload } from './payload-cache.ts';
 
 // g[impl undone.noticed]

@@ -7,7 +7,7 @@
  *
  * What must always hold: a payload is called exact only if the history has no gap in which the sides could have parted.
  */
-import type { GroveStore } from '../../src/ports/index.ts';
+import type { GroveStore } from '../../src/node/ports/index.ts';
 import {
   branchedFrom,
   createdMs,
@@ -16,8 +16,8 @@ import {
   lastShared,
   payloadView,
   termChainOf,
-} from '../../src/protocol/index.ts';
-import type { Payload, VersionId } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Payload, VersionId } from '../../src/node/protocol/types.ts';
 import { storedVersions, storedWithHash } from '../payloads/last-listing.ts';
 
 /** Unless it is exact, `payload` is an earlier common one, if any is known. */

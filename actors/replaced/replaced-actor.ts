@@ -8,15 +8,15 @@ import type { Membership } from '../../machines/events.ts';
 import { sendFrom, wireOfLink } from '../../machines/index.ts';
 import type { ToReplaced } from '../../machines/replaced-events.ts';
 import type { LinkRecord } from '../../machines/supervisor/supervisor-context.ts';
-import type { GroveStore, ReplacedRow } from '../../src/ports/index.ts';
-import { backOffMs, isListed, isVerdictOf, payloadView, signVerdict } from '../../src/protocol/index.ts';
+import type { GroveStore, ReplacedRow } from '../../src/node/ports/index.ts';
+import { backOffMs, isListed, isVerdictOf, payloadView, signVerdict } from '../../src/node/protocol/index.ts';
 import type {
   Payload,
   ReplacedClaim,
   ReplacedMessage,
   ReplacedVerdict,
   SetAsideMessage,
-} from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/types.ts';
 import { callbackActor } from '../inbox.ts';
 import type { Needs } from '../node-resources.ts';
 import { noticesOf } from '../notice-board.ts';

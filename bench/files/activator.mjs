@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { helperThreadFlag } from '../../src/heap/index.ts';
+import { helperThreadFlag } from '../../src/support/heap/index.ts';
 import { fileOf } from '../lib/builds.mjs';
 import { newFolder } from './kiosk.mjs';
 

@@ -4,7 +4,7 @@ import { fileOf } from '../lib/builds.mjs';
 import { figure, table, verdict } from '../lib/report.mjs';
 import { median } from '../lib/statistics.mjs';
 
-const protocol = (path) => import(fileOf('grove', `src/protocol/${path}.js`));
+const protocol = (path) => import(fileOf('grove', `src/node/protocol/${path}.js`));
 const { canonicalBytes } = await protocol('encoding/canonical');
 const { printPayload } = await protocol('encoding/print-payload');
 const { readCanonicalObject } = await protocol('encoding/read-canonical');

@@ -1,9 +1,9 @@
 /** The input and output types of the applier's actors. */
 
-import type { Offer } from '../../src/protocol/gossip/broadcast-tree.ts';
-import type { TermsPins } from '../../src/protocol/leaders/terms.ts';
-import type { PayloadLimits } from '../../src/protocol/limits.ts';
-import type { AbortReason, VersionId, VersionMessage } from '../../src/protocol/types.ts';
+import type { Offer } from '../../src/node/protocol/gossip/broadcast-tree.ts';
+import type { TermsPins } from '../../src/node/protocol/leaders/terms.ts';
+import type { PayloadLimits } from '../../src/node/protocol/limits.ts';
+import type { AbortReason, VersionId, VersionMessage } from '../../src/node/protocol/types.ts';
 import type { Committed, Membership, RefusedHash } from '../events.ts';
 
 /** A received payload with its sender. `linkId` and `boot` are null for a parked payload that is judged again. */

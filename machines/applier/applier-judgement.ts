@@ -7,8 +7,8 @@ import {
   type Holding,
   judgeCandidate,
   type VerifiedVerdict,
-} from '../../src/protocol/index.ts';
-import type { Refusal, VersionMessage } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Refusal, VersionMessage } from '../../src/node/protocol/types.ts';
 import { applierDelays } from '../delays.ts';
 import type { JoinPin, JumpSettled, Membership, PayloadRejected } from '../events.ts';
 import type { CandidateOutcome } from '../peer/peer-events.ts';

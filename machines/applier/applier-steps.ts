@@ -1,5 +1,10 @@
 /** The steps of the applier: pure functions from the context and an event to changes of the context and events for other actors. */
-import { candidateQueueMax, forkEvidenceMax, isLater, parkedPayloadsMax } from '../../src/protocol/index.ts';
+import {
+  candidateQueueMax,
+  forkEvidenceMax,
+  isLater,
+  parkedPayloadsMax,
+} from '../../src/node/protocol/index.ts';
 import type { FromApplier, MembershipChanged } from '../events.ts';
 import type { Candidate } from '../peer/peer-events.ts';
 import { changing, nothing, type Step, sending } from '../step.ts';

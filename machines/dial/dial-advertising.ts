@@ -1,5 +1,5 @@
 /** Decides when linked peers are sent addresses of members, and which ones. */
-import { choosePeers, linksToAdvertise, peerEntriesOf } from '../../src/protocol/index.ts';
+import { choosePeers, linksToAdvertise, peerEntriesOf } from '../../src/node/protocol/index.ts';
 import { changing, nothing } from '../step.ts';
 import type { DialContext, DialStep, UnsentAddresses } from './dial-context.ts';
 

@@ -4,7 +4,7 @@
  * supervisor to join a grove.
  */
 import { enqueueActions, setup } from 'xstate';
-import type { PeerTarget } from '../../src/protocol/dialling/plan-round.ts';
+import type { PeerTarget } from '../../src/node/protocol/dialling/plan-round.ts';
 import { unprovidedActor } from '../unprovided.ts';
 import { dialDelays } from './dial-delays.ts';
 import type { AddressFailure, AddressToAttempt, DialAddressInput } from './dial-events.ts';

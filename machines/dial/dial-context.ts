@@ -17,7 +17,7 @@ import {
   type WayIn,
   waysInOfRows,
   withWaysIn,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import type { Step } from '../step.ts';
 import { dialDelays } from './dial-delays.ts';
 import type { FromDialLoop } from './dial-events.ts';

@@ -2,7 +2,7 @@
  * The named delays of dialling, in milliseconds. They run on the clock handed to the root actor. `roundInterval`,
  * `restBase` and `restMax` are means and bounds that random jitter varies.
  */
-import type { DialTimings } from '../../src/protocol/index.ts';
+import type { DialTimings } from '../../src/node/protocol/index.ts';
 
 export const dialDelays = {
   /** Mean time between two rounds, with a jitter of a fifth either way. */

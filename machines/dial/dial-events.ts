@@ -1,8 +1,8 @@
 /** The events that cross the borders of the dial loop and of a dial attempt, one line of documentation each. */
 
-import type { SavedRow } from '../../src/protocol/dialling/book.ts';
-import type { PeerTarget } from '../../src/protocol/dialling/plan-round.ts';
-import type { PeerEntry } from '../../src/protocol/types.ts';
+import type { SavedRow } from '../../src/node/protocol/dialling/book.ts';
+import type { PeerTarget } from '../../src/node/protocol/dialling/plan-round.ts';
+import type { PeerEntry } from '../../src/node/protocol/types.ts';
 
 /** How the dial of one address failed. */
 export interface AddressFailure {

@@ -14,8 +14,8 @@ import {
   missesOwnLinks,
   peersEntriesMax,
   recordWith,
-} from '../../src/protocol/index.ts';
-import type { PeerEntry } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { PeerEntry } from '../../src/node/protocol/types.ts';
 import { changing, nothing, together } from '../step.ts';
 import { advertiseLater, newsOf } from './dial-advertising.ts';
 import {

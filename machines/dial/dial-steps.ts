@@ -7,7 +7,7 @@
  *
  * The idea: the address book has a row for each member, and each row goes round a small cycle. It is `idle`, then `dialling`,
  * then `settling` from the handshake until the peer's first message; after a failure it is `resting`, for a back-off that doubles.
- * About every 30 s a round counts the links, and dials idle members if some are missing (`src/protocol/dialling/plan-round.ts`
+ * About every 30 s a round counts the links, and dials idle members if some are missing (`src/node/protocol/dialling/plan-round.ts`
  * chooses them). Between rounds the node dials only for a reason: a link broke, a short back-off ended, or an address is new.
  * While the node has a link, failed dials also use up an allowance that refills slowly.
  *
@@ -70,7 +70,7 @@ import {
   tradedAway,
   unverifiedDialsMax,
   unverifiedDialsPerRound,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import { chain, changing, nothing, sending, together } from '../step.ts';
 import { advertiseLater, advertiseLinks, newsOf } from './dial-advertising.ts';
 import type { DialAttemptOutput } from './dial-attempt-machine.ts';

@@ -1,6 +1,6 @@
 /**
  * The dial loop's steps for ways in: old addresses at which a node that is cut off asks for the current payload.
- * `src/protocol/dialling/ways-in.ts` explains the idea.
+ * `src/node/protocol/dialling/ways-in.ts` explains the idea.
  */
 import {
   addConfigured,
@@ -18,7 +18,7 @@ import {
   waysInOf,
   waysInOfRows,
   withWaysIn,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import { changing, nothing, sending, together } from '../step.ts';
 import { configuredRows, type DialContext, type DialStep, isOther } from './dial-context.ts';
 import { sweepTimings } from './dial-delays.ts';

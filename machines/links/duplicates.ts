@@ -7,7 +7,7 @@ import {
   judgeBoot,
   judgeDuplicateLinks,
   parseTimestamp,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import type { PeerCloned, PeerGreeted } from '../peer/peer-events.ts';
 import { changing, nothing, together } from '../step.ts';
 import type { LinkEffect, LinkFacts, LinkRecord, LinkStep } from './links-context.ts';

@@ -1,6 +1,6 @@
 /** Links whose actors fail. They have a limit of their own, because a peer's messages must not be able to stop the node. */
 
-import { closeCodes, linkFailuresMax } from '../../src/protocol/index.ts';
+import { closeCodes, linkFailuresMax } from '../../src/node/protocol/index.ts';
 import { peerName } from '../actor-of-node.ts';
 import type { LinkDialled } from '../dial/dial-events.ts';
 import type { LinkAccepted } from '../events.ts';

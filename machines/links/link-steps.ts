@@ -11,8 +11,8 @@ import {
   revocationReportsMin,
   revokedReason,
   seqJumpMax,
-} from '../../src/protocol/index.ts';
-import type { PeerEntry, VersionId } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { PeerEntry, VersionId } from '../../src/node/protocol/types.ts';
 import { peerName } from '../actor-of-node.ts';
 import type { LinkDialled, LinkRetire, MembersSought, PeersChanged } from '../dial/dial-events.ts';
 import type { LinkAccepted, Membership, Publish } from '../events.ts';

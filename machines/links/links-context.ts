@@ -1,6 +1,6 @@
 /** The context of the links actor, and the type of its steps. The context is plain JSON. */
-import { isLater, isListed, isSameTermChain } from '../../src/protocol/index.ts';
-import type { PeerEntry, RequestActor, VersionId } from '../../src/protocol/types.ts';
+import { isLater, isListed, isSameTermChain } from '../../src/node/protocol/index.ts';
+import type { PeerEntry, RequestActor, VersionId } from '../../src/node/protocol/types.ts';
 import type { ToDialLoop } from '../dial/dial-events.ts';
 import type { JoinPin, LinkReject, Membership, TrustSet } from '../events.ts';
 import type { SupervisorToTree } from '../gossip-events.ts';

@@ -1,6 +1,6 @@
 /** Which nodes may open a link in each state of the links actor, and which open links close when the state changes. */
 
-import { closeCodes, leavingReason } from '../../src/protocol/index.ts';
+import { closeCodes, leavingReason } from '../../src/node/protocol/index.ts';
 import type { Membership, TrustSet } from '../events.ts';
 import { nothing, sending, together } from '../step.ts';
 import { callersOf, type LinkEffect, type LinkFacts, type LinkStep } from './links-context.ts';

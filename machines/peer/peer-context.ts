@@ -1,6 +1,6 @@
 /** The context of a peer actor, and the type of its steps. */
 
-import type { AbortReason, HelloMessage } from '../../src/protocol/types.ts';
+import type { AbortReason, HelloMessage } from '../../src/node/protocol/types.ts';
 import type { ToReports } from '../gossip-events.ts';
 import type { Step } from '../step.ts';
 import type { LinkEnd, PeerToApplier, PeerToLinks, PeerToTree, PeerToWire } from './peer-events.ts';

@@ -10,8 +10,8 @@ import {
   judgeHello,
   nilUuid,
   revokedReason,
-} from '../../src/protocol/index.ts';
-import type { AbortReason, HelloMessage } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { AbortReason, HelloMessage } from '../../src/node/protocol/types.ts';
 import { changing, nothing, sending } from '../step.ts';
 import type { PeerContext, PeerEffect, PeerStep } from './peer-context.ts';
 import type {

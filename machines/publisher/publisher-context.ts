@@ -1,6 +1,6 @@
 /** The publisher's context, which is plain JSON, and the functions that read it. */
-import { accepts, isLater, isListed, publishHearingsMin } from '../../src/protocol/index.ts';
-import type { VersionId } from '../../src/protocol/types.ts';
+import { accepts, isLater, isListed, publishHearingsMin } from '../../src/node/protocol/index.ts';
+import type { VersionId } from '../../src/node/protocol/types.ts';
 import type { Membership, RequestWithdraw } from '../events.ts';
 import type { PublishRequest } from './publisher-events.ts';
 

@@ -1,6 +1,6 @@
 /** The setup of the publisher's chart: its guards, and the step behind each action. */
 import { setup } from 'xstate';
-import { type PayloadVerified, publishQueueMax } from '../../src/protocol/index.ts';
+import { type PayloadVerified, publishQueueMax } from '../../src/node/protocol/index.ts';
 import { actorOfNode, toSupervisor, treeName } from '../actor-of-node.ts';
 import { expectType } from '../changes.ts';
 import { publisherDelays } from '../delays.ts';

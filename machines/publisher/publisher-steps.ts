@@ -6,8 +6,8 @@ import {
   publishHearingsMin,
   publishQueueMax,
   refusalOf,
-} from '../../src/protocol/index.ts';
-import type { Refusal } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Refusal } from '../../src/node/protocol/types.ts';
 import type {
   Found,
   MemberHeard,

@@ -5,8 +5,8 @@ import {
   closeCodes,
   natWaysOut,
   parseRevokedReason,
-} from '../../src/protocol/index.ts';
-import type { Refusal } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Refusal } from '../../src/node/protocol/types.ts';
 import type { AddressFailure } from '../dial/dial-events.ts';
 import type { JoinRequest } from '../events.ts';
 import { endText } from '../links/link-steps.ts';

@@ -3,8 +3,8 @@
  * supervisor then leaves `joining`, which stops this machine. So its only output is the reason for a failure.
  */
 import { assign, enqueueActions, or, sendTo, setup, stateIn } from 'xstate';
-import { joinRetriesMax } from '../../src/protocol/index.ts';
-import type { Refusal } from '../../src/protocol/types.ts';
+import { joinRetriesMax } from '../../src/node/protocol/index.ts';
+import type { Refusal } from '../../src/node/protocol/types.ts';
 import { toLinksActor } from '../actor-of-node.ts';
 import { expectType } from '../changes.ts';
 import { joinDelays } from '../delays.ts';

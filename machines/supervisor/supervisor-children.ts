@@ -7,7 +7,7 @@
  * replacement that works for `restartForgiven` clears the count. Such a child has at most one timer, and neither runs while the node has
  * given up.
  */
-import { backOffMs, errorClass, errorText } from '../../src/protocol/index.ts';
+import { backOffMs, errorClass, errorText } from '../../src/node/protocol/index.ts';
 import type { ChildHappened, ChildRequest, ChildrenSet, ChildSettled, ChildTerms } from '../child-events.ts';
 import { supervisorDelays } from '../delays.ts';
 import { changing, sending } from '../step.ts';

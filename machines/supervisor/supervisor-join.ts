@@ -1,6 +1,6 @@
 /** The supervisor's part of a join: its beginning, and the operator's answer. A member learns addresses from an invite. */
-import { isListed, type MembershipSummary } from '../../src/protocol/index.ts';
-import type { Refusal } from '../../src/protocol/types.ts';
+import { isListed, type MembershipSummary } from '../../src/node/protocol/index.ts';
+import type { Refusal } from '../../src/node/protocol/types.ts';
 import { configuredRows } from '../dial/dial-context.ts';
 import type { AddressesLearn, JoinRequest, PayloadApplied } from '../events.ts';
 import { nothing, sending } from '../step.ts';

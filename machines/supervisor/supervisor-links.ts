@@ -1,6 +1,6 @@
 /** The supervisor and the network: events of the links actor, the members that the dial loop may dial, and the address book. */
-import type { SavedRow } from '../../src/protocol/dialling/book.ts';
-import { isListed, revocationReportsMin } from '../../src/protocol/index.ts';
+import type { SavedRow } from '../../src/node/protocol/dialling/book.ts';
+import { isListed, revocationReportsMin } from '../../src/node/protocol/index.ts';
 import type { BookSave, MembersChanged } from '../dial/dial-events.ts';
 import type { Membership, WorldChanged } from '../events.ts';
 import { membersToDial } from '../links/links-context.ts';

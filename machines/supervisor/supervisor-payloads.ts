@@ -7,8 +7,8 @@ import {
   type MembershipSummary,
   memberLabelName,
   refusedPayloadMs,
-} from '../../src/protocol/index.ts';
-import type { RequestActor, Retry } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { RequestActor, Retry } from '../../src/node/protocol/types.ts';
 import type {
   ForkDetected,
   JumpAccept,

@@ -1,5 +1,5 @@
 /** The supervisor and a takeover by this node: when it is refused, and how the node waits for members before it publishes. */
-import type { Refusal } from '../../src/protocol/types.ts';
+import type { Refusal } from '../../src/node/protocol/types.ts';
 import type { Membership, Publish } from '../events.ts';
 import { sending, together } from '../step.ts';
 import {

@@ -7,7 +7,7 @@
  */
 
 import { setup } from 'xstate';
-import { backOffMs } from '../../src/protocol/index.ts';
+import { backOffMs } from '../../src/node/protocol/index.ts';
 import { expectType } from '../changes.ts';
 import { tokenJoinDelays } from '../delays.ts';
 import { unprovidedAction, unprovidedActor } from '../unprovided.ts';

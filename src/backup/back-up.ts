@@ -2,6 +2,8 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { blocksDirectoryName } from '../deploy/files/store/block-files.ts';
+import { StoreError, withDatabaseCopy } from '../node/store/index.ts';
+import { IdentityError, keyFileName, loadIdentityFile } from '../node/transport/index.ts';
 import {
   type Content,
   fileReason,
@@ -13,9 +15,7 @@ import {
   userName,
   withFileContent,
   writeReason,
-} from '../files/index.ts';
-import { StoreError, withDatabaseCopy } from '../store/index.ts';
-import { IdentityError, keyFileName, loadIdentityFile } from '../transport/index.ts';
+} from '../support/files/index.ts';
 import {
   type ArchivedFile,
   contentBytesMax,

@@ -2,8 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { dropPageCache, inDataDirectory, UnsafeLinkError } from '../files/index.ts';
-import { readSecretKey, secretKeyFileName } from '../keys/secret-box/index.ts';
+import { readSecretKey, secretKeyFileName } from '../node/keys/secret-box/index.ts';
 import {
   databaseFiles,
   findDamage,
@@ -15,8 +14,9 @@ import {
   recoveryFileNames,
   refuseStaleLog,
   StoreError,
-} from '../store/index.ts';
-import { DamagedKeyError, IdentityError, keyFileName, loadIdentityFile } from '../transport/index.ts';
+} from '../node/store/index.ts';
+import { DamagedKeyError, IdentityError, keyFileName, loadIdentityFile } from '../node/transport/index.ts';
+import { dropPageCache, inDataDirectory, UnsafeLinkError } from '../support/files/index.ts';
 import { databaseFileName } from './node-files.ts';
 
 export interface Examined {

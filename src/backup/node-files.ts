@@ -1,9 +1,9 @@
 /** The files of a data directory that a backup contains, and those that go with them. */
-import { secretKeyFileName } from '../keys/secret-box/index.ts';
-import { addressFileName, keysFileName, listenEverywhereFileName } from '../operator/index.ts';
-import { isRecoveryKeyFileName } from '../protocol/index.ts';
-import { databaseFiles, recoveryFileNames } from '../store/index.ts';
-import { fingerprintFileName, keyFileName } from '../transport/index.ts';
+import { secretKeyFileName } from '../node/keys/secret-box/index.ts';
+import { addressFileName, keysFileName, listenEverywhereFileName } from '../node/operator/index.ts';
+import { isRecoveryKeyFileName } from '../node/protocol/index.ts';
+import { databaseFiles, recoveryFileNames } from '../node/store/index.ts';
+import { fingerprintFileName, keyFileName } from '../node/transport/index.ts';
 
 export const databaseFileName = 'grove.db';
 

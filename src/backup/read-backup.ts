@@ -2,7 +2,7 @@
 import { appendFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { fileReason, withFileContent, writeReason } from '../files/index.ts';
+import { fileReason, withFileContent, writeReason } from '../support/files/index.ts';
 import { type ArchivedFile, archiveBytesMax, unpackArchive, verifyArchive } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import { databaseFileName } from './node-files.ts';

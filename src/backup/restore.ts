@@ -16,6 +16,19 @@ import {
 import { join } from 'node:path';
 import { keepWhatRan } from '../deploy/apps/store/restored-apps.ts';
 import { type DeployNodeStore, openDeployStore } from '../deploy/store/index.ts';
+import { secretKeyFileName } from '../node/keys/secret-box/index.ts';
+import { rejoinRouteNote, type StoredMembership } from '../node/ports/index.ts';
+import { isError } from '../node/protocol/index.ts';
+import {
+  lockDirectory,
+  type OpenStoreOptions,
+  type RecoveryFile,
+  readRecoveryFile,
+  recoveryFileNames,
+  StoreError,
+  withDatabaseCopy,
+} from '../node/store/index.ts';
+import { keyFileName } from '../node/transport/index.ts';
 import {
   createFileDurably,
   inDataDirectory,
@@ -31,20 +44,7 @@ import {
   userNamed,
   withFileContent,
   withSafePath,
-} from '../files/index.ts';
-import { secretKeyFileName } from '../keys/secret-box/index.ts';
-import { rejoinRouteNote, type StoredMembership } from '../ports/index.ts';
-import { isError } from '../protocol/index.ts';
-import {
-  lockDirectory,
-  type OpenStoreOptions,
-  type RecoveryFile,
-  readRecoveryFile,
-  recoveryFileNames,
-  StoreError,
-  withDatabaseCopy,
-} from '../store/index.ts';
-import { keyFileName } from '../transport/index.ts';
+} from '../support/files/index.ts';
 import { type ArchivedFile, type StreamedFile, streamed } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import { descriptionName, type NodeDescription, readDescription } from './description.ts';

@@ -1,7 +1,7 @@
 /** Names for the parts of answers that several commands print. All come from the contract of the operator interface. */
 
 import type { AnswerOf } from '../daemon/methods/index.ts';
-import type { ValueSource } from '../operator/index.ts';
+import type { ValueSource } from '../node/operator/index.ts';
 
 export type { RolloutAnswer, TrialAnswer } from '../deploy/operate/contract/wait-types.ts';
 export type GroveStatusAnswer = AnswerOf<'/grove/status'>;

@@ -1,8 +1,8 @@
 /** The changes of a version as lines for a person: members, groups, values on every level, and the steps of a trial. */
 
 import { shownConcern, withoutHashes } from '../deploy/rules.ts';
-import { groupedBy } from '../protocol/index.ts';
-import { releaseName } from '../text/index.ts';
+import { groupedBy } from '../node/protocol/index.ts';
+import { releaseName } from '../support/text/index.ts';
 import type { ChangeAnswer, PublishedAnswer, SourceAnswer } from './answer-types.ts';
 import { labelList, labelsOf, type Output, safe, safeSentence, short } from './output.ts';
 import { briefChange, valueChange } from './value-change.ts';

@@ -1,7 +1,7 @@
 /** Changes that the node has not answered yet. Ctrl-C withdraws them, so that an ended command publishes nothing later. */
 import { randomUUID } from 'node:crypto';
-import type { OperatorClient } from '../operator/index.ts';
-import { type Json, refusalOf } from '../protocol/index.ts';
+import type { OperatorClient } from '../node/operator/index.ts';
+import { type Json, refusalOf } from '../node/protocol/index.ts';
 
 type Params = { readonly [name: string]: Json };
 

@@ -2,8 +2,8 @@
 
 import { dirname, join } from 'node:path';
 import { appSignersName } from '../deploy/apps/rules/index.ts';
-import { orElse } from '../files/index.ts';
-import { type AppSigners, listsKey, plainValue, type SignedApp } from '../protocol/index.ts';
+import { type AppSigners, listsKey, plainValue, type SignedApp } from '../node/protocol/index.ts';
+import { orElse } from '../support/files/index.ts';
 import type { CommandContext } from './context.ts';
 import { readInput } from './read-input.ts';
 import { readUnverified, signedSuffix } from './signed-files.ts';

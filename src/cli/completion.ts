@@ -6,9 +6,9 @@
 
 import type { AnswerOf, MethodName } from '../daemon/methods/index.ts';
 import type { AppParamView } from '../deploy/operate/contract/app-results.ts';
-import { type OperatorClient, OperatorError } from '../operator/index.ts';
-import { isObject } from '../protocol/index.ts';
-import { naturalOrder } from '../text/index.ts';
+import { type OperatorClient, OperatorError } from '../node/operator/index.ts';
+import { isObject } from '../node/protocol/index.ts';
+import { naturalOrder } from '../support/text/index.ts';
 import { addCommands } from './command-groups.ts';
 import { type Position, positionAfter } from './command-line.ts';
 import { connect } from './connect.ts';

@@ -1,6 +1,6 @@
 /** Values that begin with a dash: `-5 °C`, `-h` and `-----BEGIN CERTIFICATE-----` are values where a value is due, and no options. */
 import type { Command } from 'commander';
-import { didYouMean } from '../text/index.ts';
+import { didYouMean } from '../support/text/index.ts';
 import { optionOf } from './command-line.ts';
 import { usageError } from './exit.ts';
 import { safe } from './output.ts';

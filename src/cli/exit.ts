@@ -1,6 +1,6 @@
 /** How a command ends: the exit codes, and the one error that carries one. */
 import type { WaitFailure } from '../deploy/operate/contract/wait-types.ts';
-import type { Json, Refusal } from '../protocol/types.ts';
+import type { Json, Refusal } from '../node/protocol/types.ts';
 
 export const exitCodes = {
   done: 0,

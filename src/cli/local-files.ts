@@ -1,6 +1,7 @@
 /** What the command line reads from this machine's files without connecting to a node. */
-import { expandHome } from '../files/index.ts';
-import { defaultDataDirectory, type Environment, loadUserKey } from '../operator/index.ts';
+
+import { defaultDataDirectory, type Environment, loadUserKey } from '../node/operator/index.ts';
+import { expandHome } from '../support/files/index.ts';
 import type { CtlIo, GlobalOptions } from './context.ts';
 
 export function dataDirectoryOf({ env }: CtlIo, { dataDir }: GlobalOptions): string {

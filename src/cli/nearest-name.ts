@@ -1,9 +1,9 @@
 /** Adds the nearest name to the refusal of a param or an app that does not exist. The node does so itself for members and groups. */
 
 import type { Command } from 'commander';
-import { OperatorError } from '../operator/index.ts';
-import { paramNameOf } from '../protocol/index.ts';
-import { didYouMean } from '../text/index.ts';
+import { OperatorError } from '../node/operator/index.ts';
+import { paramNameOf } from '../node/protocol/index.ts';
+import { didYouMean } from '../support/text/index.ts';
 import { namesFor, placeholdersAt } from './completion.ts';
 import type { CommandContext } from './context.ts';
 import type { CtlError } from './exit.ts';

@@ -2,7 +2,7 @@
  * The connection of `seedling-ctl page` to its node. A lost connection is made again when a browser next needs it, and an open page
  * asks every few seconds, so the page outlasts a restart of the node. A request is never repeated: it may have changed something.
  */
-import { type OperatorClient, OperatorError, operatorLimits } from '../operator/index.ts';
+import { type OperatorClient, OperatorError, operatorLimits } from '../node/operator/index.ts';
 import type { CommandContext } from './context.ts';
 import { CtlError, exitCodes } from './exit.ts';
 import { safe } from './output.ts';

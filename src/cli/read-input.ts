@@ -2,9 +2,9 @@
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { expandHome, readTextFile } from '../files/index.ts';
-import { capacityBytesMax, sourceAdvice } from '../protocol/index.ts';
-import { decodeText, fitColumns } from '../text/index.ts';
+import { capacityBytesMax, sourceAdvice } from '../node/protocol/index.ts';
+import { expandHome, readTextFile } from '../support/files/index.ts';
+import { decodeText, fitColumns } from '../support/text/index.ts';
 import type { CommandContext, CtlIo } from './context.ts';
 import { CtlError, exitCodes, usageError } from './exit.ts';
 

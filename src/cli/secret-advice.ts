@@ -1,5 +1,5 @@
 /** Prints `secret_advice`, which the answer to any change has when a reader of secrets lost its membership or its role, or a next leader is named. */
-import type { Changed, SecretAdvice } from '../operator/results.ts';
+import type { Changed, SecretAdvice } from '../node/operator/results.ts';
 import type { CommandContext } from './context.ts';
 import { type Output, safe, showCommand } from './output.ts';
 

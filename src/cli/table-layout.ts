@@ -2,7 +2,7 @@
  * Lays a table out within the terminal's width, and loses no text. While the table is too wide, its widest cells leave their columns.
  * Such a cell stands below its row, after the column's name. A long first cell, which names the row, stands above it.
  */
-import { columnsOf } from '../text/index.ts';
+import { columnsOf } from '../support/text/index.ts';
 
 export interface TableRow {
   readonly cells: readonly string[];

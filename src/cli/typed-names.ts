@@ -1,6 +1,6 @@
 /** Reads the names of params and apps on the command line as files read them, so that `kiosk_title` is one param everywhere. */
 import type { Command } from 'commander';
-import { typedName, unprefixedName } from '../protocol/index.ts';
+import { typedName, unprefixedName } from '../node/protocol/index.ts';
 
 /** `given`: the arguments of an action. Their placeholders say which are names. */
 export function withTypedNames(command: Command, given: readonly unknown[]): readonly unknown[] {

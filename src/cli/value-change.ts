@@ -1,7 +1,7 @@
 /** How a param changed, in lines for a person: all of a short value, the changed lines of a long one. */
 
 import { type DiffLine, lineDiff } from '../deploy/apps/rules/index.ts';
-import { comparedValue } from '../protocol/index.ts';
+import { comparedValue } from '../node/protocol/index.ts';
 import { count, safe } from './output.ts';
 
 /** Values up to this length stand on one line, old and new. */

@@ -1,6 +1,6 @@
 /** How operators name a version on the command line: by its number, or a set-aside one by its hash. */
 import { InvalidArgumentError } from 'commander';
-import { type Json, type Payload, payloadView } from '../protocol/index.ts';
+import { type Json, type Payload, payloadView } from '../node/protocol/index.ts';
 import type { CommandContext } from './context.ts';
 
 export type VersionName = number | string;

@@ -3,8 +3,8 @@
  * or the param is set on another level. The line keeps all other words, so that it loses no `--dry-run` or `--try-on`.
  */
 import type { Command } from 'commander';
-import { OperatorError } from '../operator/index.ts';
-import { appOfParam, labelWord, paramOfApp, shellWord } from '../protocol/index.ts';
+import { OperatorError } from '../node/operator/index.ts';
+import { appOfParam, labelWord, paramOfApp, shellWord } from '../node/protocol/index.ts';
 import type { ValueAnswer } from './answer-types.ts';
 import { levelText } from './change-lines.ts';
 import { allValues } from './commands/read-params.ts';

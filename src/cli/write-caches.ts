@@ -1,5 +1,5 @@
 /** The step of the build, and of a package's installation, that compiles `seedling-ctl` for the Node which runs this file. */
-import { errorText } from '../protocol/index.ts';
+import { errorText } from '../node/protocol/index.ts';
 import { writeCaches } from './bundle-loader.ts';
 
 try {

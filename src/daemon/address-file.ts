@@ -5,10 +5,10 @@
 
 import { constants, existsSync, ftruncateSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isCode, isDiskFull, replaceFileDurably, withOpenFile } from '../files/index.ts';
-import { addressFileName, type Problem } from '../operator/index.ts';
-import type { Clock, NodeLog } from '../ports/index.ts';
-import { errorText, problemOf } from '../protocol/index.ts';
+import { addressFileName, type Problem } from '../node/operator/index.ts';
+import type { Clock, NodeLog } from '../node/ports/index.ts';
+import { errorText, problemOf } from '../node/protocol/index.ts';
+import { isCode, isDiskFull, replaceFileDurably, withOpenFile } from '../support/files/index.ts';
 
 /** Delay before a failed write is tried again. */
 export const addressFileRetryMs = 5_000;

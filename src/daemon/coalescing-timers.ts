@@ -2,7 +2,7 @@
  * Timer coalescing: timers that are due at almost the same time fire together. Waking the process costs more than most
  * timers' own work, and a payload sets several timers.
  */
-import type { Clock } from '../ports/index.ts';
+import type { Clock } from '../node/ports/index.ts';
 
 type Timers = Pick<Clock, 'setTimeout' | 'clearTimeout'>;
 

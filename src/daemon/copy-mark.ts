@@ -19,11 +19,11 @@ import {
   rollCallNote,
   whenStoreFails,
 } from '../../actors/index.ts';
-import { replaceFileDurably } from '../files/index.ts';
-import type { AuthorisedKeys } from '../operator/index.ts';
-import { declareNote, type NodeLog, rejoinRouteNote } from '../ports/index.ts';
-import { createdMs, errorText, formatTimestamp } from '../protocol/index.ts';
-import type { NodeStore } from '../store/index.ts';
+import type { AuthorisedKeys } from '../node/operator/index.ts';
+import { declareNote, type NodeLog, rejoinRouteNote } from '../node/ports/index.ts';
+import { createdMs, errorText, formatTimestamp } from '../node/protocol/index.ts';
+import type { NodeStore } from '../node/store/index.ts';
+import { replaceFileDurably } from '../support/files/index.ts';
 import type { OpenParts } from './open-parts.ts';
 import { systemClock } from './system-ports.ts';
 

@@ -18,10 +18,10 @@ import type { DefinitionsDirectory } from '../deploy/operate/local/definitions-d
 import type { DeployNodeStore } from '../deploy/store/index.ts';
 import { apart } from '../library/apart.ts';
 import type { WarnProgram } from '../library/warn-program.ts';
-import { notifierProblems, provideNotifier } from '../notifier/provide-notifier.ts';
-import { type Problem, wantedVersion } from '../operator/index.ts';
-import { type Clock, type NodeLog, rejoinRouteNote, type Signer } from '../ports/index.ts';
-import { problemEntry, problemOf } from '../protocol/index.ts';
+import { notifierProblems, provideNotifier } from '../monitoring/notifier/provide-notifier.ts';
+import { type Problem, wantedVersion } from '../node/operator/index.ts';
+import { type Clock, type NodeLog, rejoinRouteNote, type Signer } from '../node/ports/index.ts';
+import { problemEntry, problemOf } from '../node/protocol/index.ts';
 import { DiskWatch } from './disk-watch.ts';
 import type { InspectedParts } from './node-inspector.ts';
 import type { NodeOptions } from './node-options.ts';

@@ -6,12 +6,12 @@
  */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFileDurably } from '../files/index.ts';
-import { hasIpv6, listenEverywhereFileName } from '../operator/index.ts';
-import { type NodeLog, rejoinRouteNote } from '../ports/index.ts';
-import { type Invite, invitersOf, parseAddress } from '../protocol/index.ts';
-import type { HealingStore, RecoveryFile } from '../store/index.ts';
-import type { Endpoint } from '../transport/index.ts';
+import { hasIpv6, listenEverywhereFileName } from '../node/operator/index.ts';
+import { type NodeLog, rejoinRouteNote } from '../node/ports/index.ts';
+import { type Invite, invitersOf, parseAddress } from '../node/protocol/index.ts';
+import type { HealingStore, RecoveryFile } from '../node/store/index.ts';
+import type { Endpoint } from '../node/transport/index.ts';
+import { replaceFileDurably } from '../support/files/index.ts';
 
 const explanation =
   'This node was told to join another machine. While this file exists and `listen` is not set, it listens on all addresses.\n';

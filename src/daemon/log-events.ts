@@ -2,8 +2,8 @@
 
 import type { GroveSystem } from '../../actors/index.ts';
 import type { GroveEvent } from '../../machines/grove-events.ts';
-import type { NodeLog } from '../ports/index.ts';
-import { shortFingerprint } from '../protocol/index.ts';
+import type { NodeLog } from '../node/ports/index.ts';
+import { shortFingerprint } from '../node/protocol/index.ts';
 
 export function logEvents(
   events: Pick<GroveSystem['events'], 'subscribe'>,

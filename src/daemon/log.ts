@@ -1,6 +1,6 @@
 /** The node's log: JSON lines on stderr, readable text on a terminal and in systemd's journal. */
 import type { Logger } from 'pino';
-import type { NodeLog } from '../ports/index.ts';
+import type { NodeLog } from '../node/ports/index.ts';
 import { journalLine } from './program/journal.ts';
 import { logOutput, logStream } from './program/log-output.ts';
 

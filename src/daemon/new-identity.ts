@@ -3,10 +3,9 @@
 import { lchownSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type DeployNodeStore, openDeployStore } from '../deploy/store/index.ts';
-import { inDataDirectory, isRoot } from '../files/index.ts';
 import { tokenFileName } from '../inspector/index.ts';
-import { isService, localKeyFileName } from '../operator/index.ts';
-import { rejoinRouteNote } from '../ports/index.ts';
+import { isService, localKeyFileName } from '../node/operator/index.ts';
+import { rejoinRouteNote } from '../node/ports/index.ts';
 import {
   databaseFiles,
   deleteDamagedCopies,
@@ -15,14 +14,15 @@ import {
   recoveryFileNames,
   refuseStaleLog,
   spareLogName,
-} from '../store/index.ts';
+} from '../node/store/index.ts';
 import {
   fingerprintFileName,
   hasIdentity,
   IdentityError,
   keyFileName,
   loadIdentity,
-} from '../transport/index.ts';
+} from '../node/transport/index.ts';
+import { inDataDirectory, isRoot } from '../support/files/index.ts';
 
 /** Every copy has them too, and each would open the other copies. A start makes the last two again. */
 const copiedSecrets = [...recoveryFileNames, spareLogName, keyFileName, localKeyFileName, tokenFileName];

@@ -2,12 +2,15 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { dropPageCache, replaceFileDurably } from '../files/index.ts';
-import { secretKeyFileName } from '../keys/secret-box/index.ts';
-import { ensureLocalOperatorKey, listenEverywhereFileName, localKeyFileName } from '../operator/index.ts';
-import type { NodeLog, StoreCare } from '../ports/index.ts';
-import { errorText } from '../protocol/index.ts';
-import { type HostState, type RecoveryFile, readRecoveryFile } from '../store/index.ts';
+import { secretKeyFileName } from '../node/keys/secret-box/index.ts';
+import {
+  ensureLocalOperatorKey,
+  listenEverywhereFileName,
+  localKeyFileName,
+} from '../node/operator/index.ts';
+import type { NodeLog, StoreCare } from '../node/ports/index.ts';
+import { errorText } from '../node/protocol/index.ts';
+import { type HostState, type RecoveryFile, readRecoveryFile } from '../node/store/index.ts';
 import {
   DamagedKeyError,
   type Identity,
@@ -15,7 +18,8 @@ import {
   keyFileName,
   loadIdentity,
   loadIdentityFile,
-} from '../transport/index.ts';
+} from '../node/transport/index.ts';
+import { dropPageCache, replaceFileDurably } from '../support/files/index.ts';
 
 /** Two keys that were made apart share more of their 32 bytes once in five million times. */
 const sharedBytesMax = 4;

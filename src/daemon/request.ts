@@ -6,9 +6,9 @@ import {
   type OperatorError,
   type OperatorServer,
   unlessAborted,
-} from '../operator/index.ts';
-import { errorText, refuse } from '../protocol/index.ts';
-import type { Refusal, RequestActor } from '../protocol/types.ts';
+} from '../node/operator/index.ts';
+import { errorText, refuse } from '../node/protocol/index.ts';
+import type { Refusal, RequestActor } from '../node/protocol/types.ts';
 import type { RequestOptions, RequestWith } from './methods/index.ts';
 import type { OpenParts } from './open-parts.ts';
 

@@ -6,10 +6,10 @@
  *
  * The second line is a comment here and a command in a shell. Node forgets at its start which signals it was told to
  * ignore, so the shell tries SIGHUP first, tells the outcome in the environment, and becomes Node. The first option is
- * `helperThreadFlag` of `src/heap`. The second keeps the debugger shut while Node starts, before this file can listen.
+ * `helperThreadFlag` of `src/support/heap`. The second keeps the debugger shut while Node starts, before this file can listen.
  */
-import { ignoreLogSignals } from '../files/log-signals.ts';
-import { keepHeapSmall } from '../heap/index.ts';
+import { ignoreLogSignals } from '../support/files/log-signals.ts';
+import { keepHeapSmall } from '../support/heap/index.ts';
 import { hearStops } from './program/stop-signals.ts';
 
 ignoreLogSignals();

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runCtl } from '../cli/index.ts';
 import type { MethodName, ResultOf } from '../daemon/methods/index.ts';
-import type { Json } from '../protocol/types.ts';
+import type { Json } from '../node/protocol/types.ts';
 import { DemoError } from './demo-error.ts';
 import { type Applied, beforeAllEvents, demoPerson, type EventWatch, watchEvents } from './event-watch.ts';
 import { logTail, type NodeProcess, nodeEnvironment, startNodeProcess } from './node-process.ts';

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { makeDirectory } from '../files/index.ts';
+import { makeDirectory } from '../support/files/index.ts';
 import type { DemoOptions } from './arguments.ts';
 import { DemoError } from './demo-error.ts';
 

@@ -6,7 +6,7 @@ import {
   readLocalOperatorKey,
   readNodeAddresses,
   readNodeFingerprint,
-} from '../operator/index.ts';
+} from '../node/operator/index.ts';
 import { DemoError } from './demo-error.ts';
 
 /** Stands before every event that a node has kept. */

@@ -1,5 +1,5 @@
 /** Detects reasons to end the demo: a signal, a closed output, an uncaught error, or the end of npm. */
-import { ignoreLogSignals } from '../files/index.ts';
+import { ignoreLogSignals } from '../support/files/index.ts';
 import { Interrupted } from './demo-error.ts';
 
 const signals = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 } as const;

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { packageRoot } from '../operator/index.ts';
+import { packageRoot } from '../node/operator/index.ts';
 import type { Cast } from './demo-node.ts';
 import type { DemoDirectory } from './directory.ts';
 import type { OwnApp } from './own-app.ts';

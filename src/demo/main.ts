@@ -4,8 +4,8 @@
  */
 
 import { once } from 'node:events';
-import { isError } from '../protocol/index.ts';
-import { columnsDefault } from '../text/index.ts';
+import { isError } from '../node/protocol/index.ts';
+import { columnsDefault } from '../support/text/index.ts';
 import { type DemoOptions, parseArguments } from './arguments.ts';
 import { DemoError, Interrupted } from './demo-error.ts';
 import { type Cast, DemoNode } from './demo-node.ts';

@@ -1,5 +1,5 @@
 /** The demo's output on the terminal: each step with its command and duration. */
-import { columnsOf, fitColumns } from '../text/index.ts';
+import { columnsOf, fitColumns } from '../support/text/index.ts';
 import type { DemoNode } from './demo-node.ts';
 import { type Member, type Spread, spreadOf } from './result.ts';
 

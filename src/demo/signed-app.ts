@@ -7,8 +7,8 @@ import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { userInfo } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import type { ResultOf } from '../daemon/methods/index.ts';
-import { isCode } from '../files/index.ts';
-import { packageRoot } from '../operator/index.ts';
+import { packageRoot } from '../node/operator/index.ts';
+import { isCode } from '../support/files/index.ts';
 import { DemoError, Interrupted } from './demo-error.ts';
 import type { Cast, DemoNode } from './demo-node.ts';
 import type { Report } from './report.ts';

@@ -4,7 +4,7 @@
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { parseAddress } from '../protocol/index.ts';
+import { parseAddress } from '../node/protocol/index.ts';
 import { endedSessionsMax, renewedSessionsMax, sessionMs } from './limits.ts';
 
 interface AccessOptions {

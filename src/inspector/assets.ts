@@ -3,8 +3,8 @@ import { readdirSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { join, posix } from 'node:path';
-import { orElse } from '../files/index.ts';
-import { packageRoot } from '../operator/index.ts';
+import { packageRoot } from '../node/operator/index.ts';
+import { orElse } from '../support/files/index.ts';
 import { assetBytesMax, assetsMax } from './limits.ts';
 import { answerCompressed, answerText, compress } from './responses.ts';
 

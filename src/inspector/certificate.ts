@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { duplexPair } from 'node:stream';
 import { connect, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
-import { orElse, readTextFile } from '../files/index.ts';
+import { orElse, readTextFile } from '../support/files/index.ts';
 import { InspectorError } from './inspector-error.ts';
 
 const pemBytesMax = 1_048_576;

@@ -1,7 +1,7 @@
 /** Asks the node itself for what the archive for a bug report holds. */
-import { bundleEventsMax, packBundle } from '../operator/index.ts';
-import type { Clock } from '../ports/index.ts';
-import type { Json, RequestActor } from '../protocol/types.ts';
+import { bundleEventsMax, packBundle } from '../node/operator/index.ts';
+import type { Clock } from '../node/ports/index.ts';
+import type { Json, RequestActor } from '../node/protocol/types.ts';
 import type { InspectedNode } from './inspected-node.ts';
 
 /** How long the node records events for the bundle. */

@@ -25,14 +25,14 @@ import type {
   SharedFailure,
 } from '../deploy/operate/contract/rollout-results.ts';
 import type { TrialStatus } from '../deploy/operate/contract/trial-results.ts';
-import type { OperatorRole } from '../operator/roles.ts';
-import type { PeerStatus } from '../operator/served-node.ts';
-import type { HistoryChange, Json, RequestActor, RouteView, TreeView } from '../protocol/index.ts';
+import type { OperatorRole } from '../node/operator/roles.ts';
+import type { PeerStatus } from '../node/operator/served-node.ts';
+import type { HistoryChange, Json, RequestActor, RouteView, TreeView } from '../node/protocol/index.ts';
 
 export type { MethodName, RequestOf, ResultOf } from '../daemon/methods/index.ts';
 export type { RolloutSentence, SharedFailure } from '../deploy/operate/contract/rollout-results.ts';
 export type { TrialStatus } from '../deploy/operate/contract/trial-results.ts';
-export type { GroveState, GroveStatus, PeerStatus } from '../operator/served-node.ts';
+export type { GroveState, GroveStatus, PeerStatus } from '../node/operator/served-node.ts';
 export type { EventType } from './event-types.ts';
 export type { HistoryChange, Json, RequestActor };
 

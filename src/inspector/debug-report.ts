@@ -1,6 +1,6 @@
 /** Collects the state of all actors and their recent events for a bug report. */
-import type { Clock } from '../ports/index.ts';
-import type { Json } from '../protocol/types.ts';
+import type { Clock } from '../node/ports/index.ts';
+import type { Json } from '../node/protocol/types.ts';
 import { actorsBelow, type InspectedActor, recordOf, snapshotOf } from './feed/actors.ts';
 import { watchTimers } from './feed/armed-timers.ts';
 import type { FeedBroadcaster } from './feed/feed-broadcaster.ts';

@@ -2,9 +2,9 @@
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
-import { hasIpv6 } from '../operator/index.ts';
-import type { Clock } from '../ports/index.ts';
-import { parseAddress } from '../protocol/index.ts';
+import { hasIpv6 } from '../node/operator/index.ts';
+import type { Clock } from '../node/ports/index.ts';
+import { parseAddress } from '../node/protocol/index.ts';
 import { type Certificate, type CertificateFiles, expiredAt, readCertificate } from './certificate.ts';
 import type { Answering, AnswerParts } from './http-server.ts';
 import type { InspectorLog } from './inspected-node.ts';

@@ -11,7 +11,7 @@ import type { workerMachine } from '../deploy/apps/machine/worker-machine.ts';
 import type { fetchMachine } from '../deploy/files/machine/fetch-machine.ts';
 import type { filesMachine } from '../deploy/files/machine/files-machine.ts';
 import type { ReportsChanged, ToTrial } from '../deploy/trials/machine/trial-events.ts';
-import type { RelayEvent } from '../protocol/index.ts';
+import type { RelayEvent } from '../node/protocol/index.ts';
 
 type Machine =
   | (typeof ofNode)[keyof typeof ofNode & `${string}Machine`]

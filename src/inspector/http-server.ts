@@ -2,7 +2,7 @@
 
 import type { RequestListener, Server } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Clock } from '../ports/index.ts';
+import type { Clock } from '../node/ports/index.ts';
 import { createAccess } from './access.ts';
 import { createAssets, findPage } from './assets.ts';
 import type { Certificate } from './certificate.ts';

@@ -1,8 +1,8 @@
 /** The interface between the inspector and its node: reads, operator requests and a few counters. */
 
 import type { DeployNode } from '../deploy/method.ts';
-import type { MethodOutcome, OperatorRole } from '../operator/index.ts';
-import type { RequestActor } from '../protocol/types.ts';
+import type { MethodOutcome, OperatorRole } from '../node/operator/index.ts';
+import type { RequestActor } from '../node/protocol/types.ts';
 
 export interface InspectedNode {
   readonly fingerprint: string;

@@ -2,8 +2,8 @@
  * Counts the durations of publishes as they happen, so that every reader gets the same histogram. The Prometheus
  * library loads with the first scrape and could not take over earlier counts.
  */
-import type { Execute } from '../operator/index.ts';
-import type { Clock } from '../ports/index.ts';
+import type { Execute } from '../node/operator/index.ts';
+import type { Clock } from '../node/ports/index.ts';
 
 /** Upper bounds of the buckets, in seconds. */
 const boundsSeconds = [0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];

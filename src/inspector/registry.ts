@@ -5,9 +5,9 @@
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { FleetTroubles } from '../deploy/operate/contract/fleet-results.ts';
 import type { MemberStatus, RolloutCounts, TrialState } from '../deploy/operate/contract/rollout-results.ts';
-import { residentBytes } from '../files/index.ts';
-import type { GroveState, GroveStatus } from '../operator/index.ts';
-import type { Clock } from '../ports/index.ts';
+import type { GroveState, GroveStatus } from '../node/operator/index.ts';
+import type { Clock } from '../node/ports/index.ts';
+import { residentBytes } from '../support/files/index.ts';
 import type { InspectedNode } from './inspected-node.ts';
 import type { PublishTimes } from './publish-times.ts';
 

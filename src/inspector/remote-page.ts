@@ -4,9 +4,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import type { MethodName, ResultOf } from '../daemon/methods/index.ts';
-import { type MethodOutcome, parseRequest } from '../operator/index.ts';
-import type { Clock } from '../ports/index.ts';
-import type { Json } from '../protocol/types.ts';
+import { type MethodOutcome, parseRequest } from '../node/operator/index.ts';
+import type { Clock } from '../node/ports/index.ts';
+import type { Json } from '../node/protocol/types.ts';
 import { openDoor } from './door.ts';
 import type { InspectorLog } from './inspected-node.ts';
 import { isPageMethod } from './read-only.ts';

@@ -3,10 +3,10 @@
 import { createReadStream } from 'node:fs';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { bundleName, operatorLimitsOf } from '../operator/index.ts';
-import type { Clock } from '../ports/index.ts';
-import { highestLimits, isCapacity, isObject, parseStrictJson, printable } from '../protocol/index.ts';
-import type { RequestActor } from '../protocol/types.ts';
+import { bundleName, operatorLimitsOf } from '../node/operator/index.ts';
+import type { Clock } from '../node/ports/index.ts';
+import { highestLimits, isCapacity, isObject, parseStrictJson, printable } from '../node/protocol/index.ts';
+import type { RequestActor } from '../node/protocol/types.ts';
 import { type Access, isFromHere, type Session } from './access.ts';
 import type { Assets } from './assets.ts';
 import { type About, contractVersion, type OperatorAnswer } from './contract.ts';

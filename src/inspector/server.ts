@@ -5,9 +5,9 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { hashOf, ownHostname, replaceFileDurably } from '../files/index.ts';
-import { inspectorUrlFileName, packageVersion } from '../operator/index.ts';
-import type { Clock } from '../ports/index.ts';
+import { inspectorUrlFileName, packageVersion } from '../node/operator/index.ts';
+import type { Clock } from '../node/ports/index.ts';
+import { hashOf, ownHostname, replaceFileDurably } from '../support/files/index.ts';
 import { collectBundle } from './collect-bundle.ts';
 import { type Door, type DoorOptions, openDoor, openMetricsDoor } from './door.ts';
 import { FeedBroadcaster } from './feed/feed-broadcaster.ts';

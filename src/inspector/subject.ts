@@ -1,6 +1,6 @@
 /** The subject of a page: a node in this process or in another one, or the trace of a simulation. */
-import type { LineStream } from '../operator/index.ts';
-import type { Refusal, Result } from '../protocol/types.ts';
+import type { LineStream } from '../node/operator/index.ts';
+import type { Refusal, Result } from '../node/protocol/types.ts';
 import type { About } from './contract.ts';
 import type { FeedBroadcaster } from './feed/feed-broadcaster.ts';
 import type { InspectedNode } from './inspected-node.ts';

@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isCode, readBytesUpTo } from '../files/index.ts';
-import { decodeText } from '../text/index.ts';
+import { isCode, readBytesUpTo } from '../support/files/index.ts';
+import { decodeText } from '../support/text/index.ts';
 import { InspectorError } from './inspector-error.ts';
 
 export const tokenFileName = 'inspector.token';

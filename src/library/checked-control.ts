@@ -1,9 +1,9 @@
 /** The reads of `node.control`. */
 import type { DeployNode } from '../deploy/method.ts';
 import { readOwnParams } from '../deploy/operate/methods/lists.ts';
-import { type GroveStatus, namedMembers, type ParamStatus } from '../operator/index.ts';
-import type { EventDelivery } from '../ports/index.ts';
-import type { Refusal, Result } from '../protocol/types.ts';
+import { type GroveStatus, namedMembers, type ParamStatus } from '../node/operator/index.ts';
+import type { EventDelivery } from '../node/ports/index.ts';
+import type { Refusal, Result } from '../node/protocol/types.ts';
 import { callback, text } from './plain-shape.ts';
 
 /** Reads are synchronous snapshots, and refuse with `not_found` when the node is in no grove. */

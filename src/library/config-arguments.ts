@@ -1,5 +1,5 @@
 /** Checks the arguments of `config`, for an embedded node and for a program that follows through a socket. */
-import { isName, nameRule, typedName } from '../protocol/index.ts';
+import { isName, nameRule, typedName } from '../node/protocol/index.ts';
 import type { Apply, ConfigOptions, ConfigSchemas, ValueSchema } from './config-types.ts';
 
 export const timeoutMsMax = 3_600_000;

@@ -1,6 +1,6 @@
 /** Warnings that a program must not miss, because its node has no values to give, or not the ones that it expects. */
 import type { GroveSystem } from '../../actors/index.ts';
-import type { NodeLog } from '../ports/index.ts';
+import type { NodeLog } from '../node/ports/index.ts';
 
 export type WarnProgram = (message: string, fields?: object) => void;
 

@@ -1,6 +1,6 @@
 /** Plain values that look like passwords: a file is often applied by a CI job, whose log more people read than the grove. */
 
-import { secretIn } from '../text/index.ts';
+import { secretIn } from '../support/text/index.ts';
 
 interface ValueChange {
   readonly change: string;

@@ -1,9 +1,14 @@
 /** Reads the text that `grove apply` is given. Its content tells the form: a params file with levels, a .env file, or a flat map. */
 import { isMap } from 'yaml';
-import { capacityBytesMax, capacityOf, paramNameOf, paramsMax } from '../protocol/index.ts';
-import type { Payload, Result } from '../protocol/types.ts';
-import { withLineFeeds, withoutByteOrderMark, withoutCodeFence, wrappingProblem } from '../text/index.ts';
-import { type FileProblem, YamlFile } from '../text/yaml/index.ts';
+import { capacityBytesMax, capacityOf, paramNameOf, paramsMax } from '../node/protocol/index.ts';
+import type { Payload, Result } from '../node/protocol/types.ts';
+import {
+  withLineFeeds,
+  withoutByteOrderMark,
+  withoutCodeFence,
+  wrappingProblem,
+} from '../support/text/index.ts';
+import { type FileProblem, YamlFile } from '../support/text/yaml/index.ts';
 import { holdsSecret } from './choose-secrets.ts';
 import { inventoryProblem } from './inventories.ts';
 import { type Environment, isEnvFile, readEnvFile } from './read-env-file.ts';

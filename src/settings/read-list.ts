@@ -1,7 +1,7 @@
 /** A list in YAML or JSON, as one value with an item on each line. An item that is a map becomes a record. */
 import { isAlias, isMap, isScalar, isSeq, type YAMLSeq } from 'yaml';
-import { isExactNumber, recordDepthMax } from '../protocol/index.ts';
-import { isEmpty, offset, textOf, type YamlFile } from '../text/yaml/index.ts';
+import { isExactNumber, recordDepthMax } from '../node/protocol/index.ts';
+import { isEmpty, offset, textOf, type YamlFile } from '../support/text/yaml/index.ts';
 
 /** Reports to `yaml` the first item that cannot be one line, and then returns nothing. No message quotes an item. */
 export function readList(

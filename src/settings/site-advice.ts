@@ -9,9 +9,9 @@ import {
   step,
   unacceptedGuards,
   type Wording,
-} from '../protocol/index.ts';
-import type { Member } from '../protocol/types.ts';
-import { describeProblems } from '../text/yaml/index.ts';
+} from '../node/protocol/index.ts';
+import type { Member } from '../node/protocol/types.ts';
+import { describeProblems } from '../support/text/yaml/index.ts';
 import type { SettingsPlan } from './plan-settings.ts';
 
 type Plan = Required<SettingsPlan>;

@@ -7,9 +7,9 @@ import {
   isSealed,
   type ListRecord,
   readRecord,
-} from '../protocol/index.ts';
-import type { Payload, Value } from '../protocol/types.ts';
-import { nameFinder } from '../text/index.ts';
+} from '../node/protocol/index.ts';
+import type { Payload, Value } from '../node/protocol/types.ts';
+import { nameFinder } from '../support/text/index.ts';
 
 type PlainParam = Pick<Value, 'name' | 'kind' | 'value'>;
 

@@ -5,9 +5,9 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../operator/index.ts';
-import type { Signer } from '../ports/index.ts';
-import { type Param, paramOfApp, type SettingsChange, signedAppNamespace } from '../protocol/index.ts';
+import { packageRoot } from '../node/operator/index.ts';
+import type { Signer } from '../node/ports/index.ts';
+import { type Param, paramOfApp, type SettingsChange, signedAppNamespace } from '../node/protocol/index.ts';
 
 /** A change with the values of its secrets, as a node's `execute` and `request` take them. */
 export interface FleetChange {

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { joinInstead, type SettledRequest } from '../../actors/index.ts';
 import { revocationReportersNote } from '../../actors/payloads/stored-grove.ts';
-import { signRecovery } from '../../src/protocol/index.ts';
+import { signRecovery } from '../../src/node/protocol/index.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
 import { forged, HandMadePeer } from './hand-made-peer.ts';
 import { operator, TestGrove, type TestNode, until } from './test-grove.ts';

@@ -1,7 +1,7 @@
 /** A member controlled by a test: it has the key of a node that is not running, and sends the test's messages. */
-import type { Link } from '../../src/ports/transport.ts';
-import { digestPayload, signPayload } from '../../src/protocol/index.ts';
-import type { Json } from '../../src/protocol/types.ts';
+import type { Link } from '../../src/node/ports/transport.ts';
+import { digestPayload, signPayload } from '../../src/node/protocol/index.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 import type { MemoryTransport } from '../support/memory-network.ts';
 import { addressOf, signerOf, type TestGrove, type TestNode } from './test-grove.ts';
 

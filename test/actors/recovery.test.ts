@@ -3,7 +3,7 @@ import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { reviveStore } from '../../src/backup/revival.ts';
 import { openDeployStore } from '../../src/deploy/store/index.ts';
-import { digestPayload, draftPayload, payloadView, toJson } from '../../src/protocol/index.ts';
+import { digestPayload, draftPayload, payloadView, toJson } from '../../src/node/protocol/index.ts';
 import { TestGrove, type TestNode } from './test-grove.ts';
 
 let grove: TestGrove;

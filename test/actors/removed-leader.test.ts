@@ -1,6 +1,6 @@
 /** Former leaders that were removed from the grove while they were off, and that are to lead again. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { signRecovery } from '../../src/protocol/index.ts';
+import { signRecovery } from '../../src/node/protocol/index.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
 import { rollout, signerOf, TestGrove, type TestNode } from './test-grove.ts';
 

@@ -2,8 +2,8 @@
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ownKeyOf } from '../../actors/payloads/secret-sealer.ts';
-import { groveKeyOf, openSecret, payloadView, secretsOf } from '../../src/protocol/index.ts';
-import { recoveryBytes } from '../../src/protocol/leaders/terms.ts';
+import { groveKeyOf, openSecret, payloadView, secretsOf } from '../../src/node/protocol/index.ts';
+import { recoveryBytes } from '../../src/node/protocol/leaders/terms.ts';
 import { HandMadePeer } from './hand-made-peer.ts';
 import { signerOf, TestGrove, type TestNode } from './test-grove.ts';
 

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { groveKeyOf, payloadView, secretsOf } from '../../src/protocol/index.ts';
+import { groveKeyOf, payloadView, secretsOf } from '../../src/node/protocol/index.ts';
 import { revive } from '../support/revive.ts';
 import { signerOf, TestGrove, type TestNode } from './test-grove.ts';
 

@@ -5,8 +5,8 @@ import type { AnyActorRef } from 'xstate';
 import { plainWork } from '../../actors/index.ts';
 import type { DeployStore } from '../../src/deploy/ports.ts';
 import { verdictsOf } from '../../src/deploy/rollouts/actors/member-verdicts.ts';
-import type { PayloadCommit, Signer } from '../../src/ports/index.ts';
-import { LinkChunks, restartsMax } from '../../src/protocol/index.ts';
+import type { PayloadCommit, Signer } from '../../src/node/ports/index.ts';
+import { LinkChunks, restartsMax } from '../../src/node/protocol/index.ts';
 import { lookAtCommits, operator, TestGrove, type TestNode, until } from './test-grove.ts';
 
 let grove: TestGrove;

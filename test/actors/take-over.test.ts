@@ -1,6 +1,6 @@
 /** What a takeover waits for, when it is refused, and what a removed node is still sent. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { signRecovery } from '../../src/protocol/index.ts';
+import { signRecovery } from '../../src/node/protocol/index.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
 import { problemsOf, TestGrove, type TestNode } from './test-grove.ts';
 

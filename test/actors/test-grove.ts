@@ -11,6 +11,8 @@ import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import type { BlockStore, DefinitionVerifier, DeployStore } from '../../src/deploy/ports.ts';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
 import { createDeploySystem, type DeploySystem, type DeploySystemOptions } from '../../src/deploy/system.ts';
+import { findAdvice } from '../../src/monitoring/problems/advice.ts';
+import { findProblems } from '../../src/monitoring/problems/problems.ts';
 import type {
   Clock,
   LinkTransport,
@@ -18,16 +20,14 @@ import type {
   Random,
   Signer,
   StoredEvent,
-} from '../../src/ports/index.ts';
-import { findAdvice } from '../../src/problems/advice.ts';
-import { findProblems } from '../../src/problems/problems.ts';
-import { fingerprintOfKey } from '../../src/protocol/index.ts';
-import type { Change, Json, RequestActor } from '../../src/protocol/types.ts';
+} from '../../src/node/ports/index.ts';
+import { fingerprintOfKey } from '../../src/node/protocol/index.ts';
+import type { Change, Json, RequestActor } from '../../src/node/protocol/types.ts';
+import type { FlushFile } from '../../src/node/store/index.ts';
+import { createNodeSigner } from '../../src/node/transport/index.ts';
 import { emptyDatabase } from '../../src/simulation/world/genesis.ts';
 import { noBlocks, plainHost } from '../../src/simulation/world/plain-ports.ts';
 import { SimulatedHooks, SimulatedSecrets } from '../../src/simulation/world/simulated-hooks.ts';
-import type { FlushFile } from '../../src/store/index.ts';
-import { createNodeSigner } from '../../src/transport/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 import { MemoryNetwork, type MemoryTransport } from '../support/memory-network.ts';
 import { withDatabase } from '../support/migrated-database.ts';

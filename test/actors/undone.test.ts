@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { namedVersion } from '../../actors/index.ts';
-import { dismissUndone, undoneVersions } from '../../src/problems/changes-undone.ts';
+import { dismissUndone, undoneVersions } from '../../src/monitoring/problems/changes-undone.ts';
 import {
   openKey,
   openWith,
@@ -13,8 +13,8 @@ import {
   signRecovery,
   type UndoneChanges,
   wrappedFor,
-} from '../../src/protocol/index.ts';
-import { groveKeyName } from '../../src/protocol/secrets/secret-values.ts';
+} from '../../src/node/protocol/index.ts';
+import { groveKeyName } from '../../src/node/protocol/secrets/secret-values.ts';
 import { forged, HandMadePeer } from './hand-made-peer.ts';
 import { problemsOf, signerOf, TestGrove, type TestNode } from './test-grove.ts';
 

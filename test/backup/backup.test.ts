@@ -15,8 +15,8 @@ import {
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type DeployNodeStore, openDeployStore } from '../../src/deploy/store/index.ts';
-import { openSecretBox } from '../../src/keys/secret-box/index.ts';
-import { loadIdentity } from '../../src/transport/index.ts';
+import { openSecretBox } from '../../src/node/keys/secret-box/index.ts';
+import { loadIdentity } from '../../src/node/transport/index.ts';
 import { type CtlRun, ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { packBackup, unpackBackup } from '../support/whole-backup.ts';
 

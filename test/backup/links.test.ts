@@ -18,10 +18,10 @@ import { filesOfNode } from '../../src/backup/node-files.ts';
 import { renewIdentity } from '../../src/daemon/new-identity.ts';
 import { startNode } from '../../src/daemon/node.ts';
 import { readConfiguration } from '../../src/daemon/program/configuration.ts';
-import { inDataDirectory } from '../../src/files/index.ts';
-import { readInspectorUrl, readLocalOperatorKey } from '../../src/operator/index.ts';
-import { openStore } from '../../src/store/index.ts';
-import { loadIdentity } from '../../src/transport/index.ts';
+import { readInspectorUrl, readLocalOperatorKey } from '../../src/node/operator/index.ts';
+import { openStore } from '../../src/node/store/index.ts';
+import { loadIdentity } from '../../src/node/transport/index.ts';
+import { inDataDirectory } from '../../src/support/files/index.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 const user = 4_321;

@@ -1,6 +1,6 @@
 /** A dialog publishes what it shows, and advises its own controls. */
 import { expect } from 'vitest';
-import { loadUserKey } from '../../src/operator/index.ts';
+import { loadUserKey } from '../../src/node/operator/index.ts';
 import { servePage } from '../cli/served-page.ts';
 import { button, outcomeOf, refusal } from './dialog-parts.ts';
 import { growGrove } from './nodes.ts';

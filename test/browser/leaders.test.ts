@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
-import type { Json } from '../../src/protocol/types.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 import { isLongRun } from '../long-run.ts';
 import type { Daemon } from '../processes/support.ts';
 import { unusedPort } from '../unused-port.ts';

@@ -3,7 +3,7 @@
 import type { Page } from 'playwright-core';
 import { describe, expect } from 'vitest';
 import type { FeedFrame, GroveStatus } from '../../src/inspector/contract.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import { isLongRun } from '../long-run.ts';
 import { hostileEndpoint, openLink } from '../processes/hostile-peer.ts';
 import type { Daemon } from '../processes/support.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect } from 'vitest';
 import * as z from 'zod';
-import { loadUserKey } from '../../src/operator/index.ts';
+import { loadUserKey } from '../../src/node/operator/index.ts';
 import { servePage } from '../cli/served-page.ts';
 import { operatedNode } from '../daemon/secret-nodes.ts';
 import { confirmWithin, type Daemon, type Place } from '../processes/support.ts';

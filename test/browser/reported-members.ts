@@ -5,8 +5,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { startNode } from '../../src/daemon/index.ts';
 import { followedBy } from '../../src/deploy/apps/index.ts';
-import type { GroveCommand } from '../../src/operator/index.ts';
-import { packageVersion } from '../../src/operator/index.ts';
+import type { GroveCommand } from '../../src/node/operator/index.ts';
+import { packageVersion } from '../../src/node/operator/index.ts';
 import {
   appOfParam,
   entryParams,
@@ -16,11 +16,11 @@ import {
   nameDigests,
   type PayloadSigner,
   signReport,
-} from '../../src/protocol/index.ts';
-import type { Report } from '../../src/protocol/types.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Report } from '../../src/node/protocol/types.ts';
+import { openStore } from '../../src/node/store/index.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import { sharedSettings, siteSettings } from '../../src/simulation/reference-fleet.ts';
-import { openStore } from '../../src/store/index.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import { hostileEndpoint, openLink, signerOf } from '../processes/hostile-peer.ts';
 import { connectLocally, type Daemon, type Place } from '../processes/support.ts';
 import { startInspected } from './nodes.ts';

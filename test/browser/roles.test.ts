@@ -1,4 +1,4 @@
-import { loadUserKey } from '../../src/operator/index.ts';
+import { loadUserKey } from '../../src/node/operator/index.ts';
 import { servePage } from '../cli/served-page.ts';
 import { goTo } from './browser.ts';
 import { pageTest as it } from './page-test.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { listApps, showApp } from '../../src/deploy/operate/local/app-views.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 let node: OperatorNode;

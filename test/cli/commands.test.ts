@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
-import { describePeers, type OperatorNode, startNode } from '../operator/fixture.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
+import { describePeers, type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { type CtlOptions, type CtlRun, ctl } from './ctl.ts';
 
 let node: OperatorNode;

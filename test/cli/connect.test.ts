@@ -13,9 +13,9 @@ import {
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { defaultDataDirectory, loadUserKey } from '../../src/operator/index.ts';
-import { createEndpoint, createEphemeralIdentity } from '../../src/transport/index.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { defaultDataDirectory, loadUserKey } from '../../src/node/operator/index.ts';
+import { createEndpoint, createEphemeralIdentity } from '../../src/node/transport/index.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { type CtlOptions, type CtlRun, ctl, temporaryDirectory } from './ctl.ts';
 
 let node: OperatorNode;

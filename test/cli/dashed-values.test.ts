@@ -1,6 +1,6 @@
 /** Values that begin with a dash, on the command line. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 let node: OperatorNode;

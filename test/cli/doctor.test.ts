@@ -1,7 +1,7 @@
 /** What `seedling-ctl doctor` makes of a node's answers. */
 import { expect, it } from 'vitest';
 import { nameFindings, nodeFindings } from '../../src/cli/doctor/node-findings.ts';
-import { packageVersion } from '../../src/operator/index.ts';
+import { packageVersion } from '../../src/node/operator/index.ts';
 
 const status = {
   version: packageVersion(),

@@ -5,9 +5,9 @@ import { PassThrough } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { describeCtl } from '../../src/cli/index.ts';
 import { longSpellings, tasks } from '../../src/cli/overview.ts';
-import { packageVersion } from '../../src/operator/index.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { packageVersion } from '../../src/node/operator/index.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 let node: OperatorNode;

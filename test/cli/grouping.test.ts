@@ -4,7 +4,7 @@ import { showProblems } from '../../src/cli/commands/grove-text.ts';
 import { showSentences } from '../../src/cli/commands/rollout.ts';
 import { createOutput, type Output } from '../../src/cli/output.ts';
 import { describeMember } from '../../src/deploy/operate/words/member-words.ts';
-import { problemOf } from '../../src/protocol/index.ts';
+import { problemOf } from '../../src/node/protocol/index.ts';
 
 const sites = [1, 2, 3, 4, 5].map((number) => ({
   label: `site-${number}`,

@@ -1,6 +1,6 @@
 /** Trials from the command line, in a grove whose sites go by their numbers. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 let node: OperatorNode;

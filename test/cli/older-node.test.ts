@@ -3,9 +3,9 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { ChangesUnderWay } from '../../src/cli/changes-under-way.ts';
 import { requestOver } from '../../src/cli/context.ts';
-import { packageVersion } from '../../src/operator/index.ts';
-import { createEndpoint, createEphemeralIdentity } from '../../src/transport/index.ts';
-import { startNode } from '../operator/fixture.ts';
+import { packageVersion } from '../../src/node/operator/index.ts';
+import { createEndpoint, createEphemeralIdentity } from '../../src/node/transport/index.ts';
+import { startNode } from '../node/operator/fixture.ts';
 import { ctl, temporaryDirectory } from './ctl.ts';
 
 /** A node that gives every request the answer of `answerTo`. */

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { withHostVariables } from '../../src/cli/host-variables.ts';
 import { startNode } from '../../src/daemon/index.ts';
 import { feedCloseCodes } from '../../src/inspector/contract.ts';
-import { loadUserKey, type OperatorRole } from '../../src/operator/index.ts';
+import { loadUserKey, type OperatorRole } from '../../src/node/operator/index.ts';
 import { ask, call, openFeed, signIn } from '../inspector/http.ts';
 import { isLongRun } from '../long-run.ts';
 import { ctl, deadlineMs } from '../processes/support.ts';

@@ -1,7 +1,7 @@
 /** A replaced machine that still runs. The members are real nodes, whose time passes when a test says so. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { problemsOf, rollout, type TestNode } from '../actors/test-grove.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 const minuteMs = 60_000;
@@ -64,9 +64,7 @@ it('the leader names a replaced machine that a hub has refused, until a day afte
   const back = comeBack();
   const hour = new Date(hub.clock.now() - minuteMs).toISOString().slice(0, 13);
   expect(messagesOf(node.own)).toEqual([
-    expect.stringMatching(
-      `was clinic-7 .*${old.fingerprint.slice(0, 12)}.* hub refused its key at ${hour}`,
-    ),
+    expect.stringMatching(`was clinic-7 .*${old.fingerprint.slice(0, 12)}.* hub refused its key at ${hour}`),
   ]);
   expect(messagesOf(hub)).toEqual([expect.stringContaining('this node refused')]);
   expect(await run('status')).toContain('clinic-7 before it was replaced');

@@ -8,7 +8,7 @@ import { progressOf } from '../../src/deploy/operate/fleet/version-progress.ts';
 import { failedOn } from '../../src/deploy/operate/going-back/undo.ts';
 import { sharedSettings } from '../../src/simulation/reference-fleet.ts';
 import type { TestNode } from '../actors/test-grove.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { type CtlOptions, type CtlRun, ctl } from './ctl.ts';
 
 let node: OperatorNode;

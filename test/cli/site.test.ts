@@ -1,9 +1,9 @@
 /** What `restart`, `apps resume` and `diagnose` print and refuse. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import type { TestNode } from '../actors/test-grove.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 let node: OperatorNode;

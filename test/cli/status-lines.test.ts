@@ -2,10 +2,10 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { noticesOf } from '../../actors/notice-board.ts';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
-import { chunksOf } from '../../src/protocol/index.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { chunksOf } from '../../src/node/protocol/index.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import type { TestNode } from '../actors/test-grove.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 const minuteMs = 60_000;

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { type CtlOptions, ctl, temporaryDirectory } from './ctl.ts';
 
 let node: OperatorNode;

@@ -8,9 +8,9 @@ import { pathOf } from '../../src/cli/command-line.ts';
 import { describeCtl } from '../../src/cli/index.ts';
 import { terminalColumns } from '../../src/cli/output.ts';
 import { readConfiguration } from '../../src/daemon/program/configuration.ts';
-import { columnsOf, fitColumns } from '../../src/text/index.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
+import { columnsOf, fitColumns } from '../../src/support/text/index.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 const longLabel = 'district-hospital-of-the-northern-coast-maternity-ward-reception';

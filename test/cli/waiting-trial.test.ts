@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { trialsNote } from '../../src/deploy/trials/ports/trial-notes.ts';
 import type { TestNode } from '../actors/test-grove.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 let node: OperatorNode;

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
 import { progressOf } from '../../src/deploy/operate/fleet/version-progress.ts';
 import type { TestNode } from '../actors/test-grove.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 import { ctl } from './ctl.ts';
 
 let node: OperatorNode;

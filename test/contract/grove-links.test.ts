@@ -1,7 +1,7 @@
 /** Links over QUIC and over TCP on loopback, against the transport contract. */
 import { expect } from 'vitest';
-import { createGroveLinks } from '../../src/transport/index.ts';
-import { startEndpoint } from '../transport/fixture.ts';
+import { createGroveLinks } from '../../src/node/transport/index.ts';
+import { startEndpoint } from '../node/transport/fixture.ts';
 import { type ContractHost, transportContract } from './transport-contract.ts';
 
 for (const [name, carrier] of [

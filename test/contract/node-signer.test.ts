@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createNodeSigner, keyFileName, loadIdentityFile } from '../../src/transport/index.ts';
-import { ed25519Libraries } from '../keys/ed25519-libraries.ts';
+import { createNodeSigner, keyFileName, loadIdentityFile } from '../../src/node/transport/index.ts';
+import { ed25519Libraries } from '../node/keys/ed25519-libraries.ts';
 import { signerContract } from './signer-contract.ts';
 
 /** Everything of an Ed25519 PKCS#8 file that stands before the seed. */

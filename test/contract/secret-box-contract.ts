@@ -1,7 +1,7 @@
 /** The contract of the secret box port, for every implementation. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { SecretBox } from '../../src/ports/index.ts';
+import type { SecretBox } from '../../src/node/ports/index.ts';
 
 export function secretBoxContract(name: string, make: () => SecretBox): void {
   describe(`the secret box contract, kept by ${name}`, () => {

@@ -2,9 +2,15 @@
 import { createHmac } from 'node:crypto';
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Signer } from '../../src/ports/index.ts';
-import { decodeHex, encodeHex, pureSealing, unwrapKey, verifyEd25519 } from '../../src/protocol/index.ts';
-import { wrapKeyFor } from '../protocol/fixtures.ts';
+import type { Signer } from '../../src/node/ports/index.ts';
+import {
+  decodeHex,
+  encodeHex,
+  pureSealing,
+  unwrapKey,
+  verifyEd25519,
+} from '../../src/node/protocol/index.ts';
+import { wrapKeyFor } from '../node/protocol/fixtures.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
 import { rfc8032, signatureCases } from './ed25519-vectors.ts';
 

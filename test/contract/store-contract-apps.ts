@@ -4,7 +4,7 @@ import type { AppChange, AppRow, NewOperation } from '../../src/deploy/apps/port
 import type { AppDefinition } from '../../src/deploy/apps/rules/app-types.ts';
 import { leftSecretsMax } from '../../src/deploy/apps/rules/index.ts';
 import type { DeployStore } from '../../src/deploy/ports.ts';
-import { groveId, leaderFingerprint, payloadCommit, text } from '../store/payload-fixture.ts';
+import { groveId, leaderFingerprint, payloadCommit, text } from '../node/store/payload-fixture.ts';
 
 const at = '2026-05-07T12:35:00Z';
 const actor = { kind: 'ctl', id: 'ab', display: 'kim' };

@@ -13,7 +13,7 @@ import {
   payloadOf,
   signedPayload,
   text,
-} from '../store/payload-fixture.ts';
+} from '../node/store/payload-fixture.ts';
 import { audit, everything, numbersFrom, seqsOf } from './store-contract-helpers.ts';
 
 const floor = { groveId, leaderFingerprint, seqMax: 0 };

@@ -1,7 +1,7 @@
 /** Helpers for the contract of the store port. */
 
 import type { DeployStore } from '../../src/deploy/ports.ts';
-import type { AuditEntry } from '../../src/ports/store.ts';
+import type { AuditEntry } from '../../src/node/ports/store.ts';
 
 export const audit: AuditEntry = {
   at: '2026-05-07T12:35:00Z',

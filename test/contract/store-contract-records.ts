@@ -1,12 +1,12 @@
 /** The contract of the store port for peers, parked and refused payloads, events and audit. */
 import { expect, it } from 'vitest';
-import type { GroveStore } from '../../src/ports/store.ts';
+import type { GroveStore } from '../../src/node/ports/store.ts';
 import {
   forkEvidenceMax,
   parkedPayloadsMax,
   refusedPayloadsMax,
   signReport,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import {
   event,
   fingerprint,
@@ -14,7 +14,7 @@ import {
   member,
   payloadCommit,
   signedPayload,
-} from '../store/payload-fixture.ts';
+} from '../node/store/payload-fixture.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
 import { audit, numbersFrom, seqsOf } from './store-contract-helpers.ts';
 

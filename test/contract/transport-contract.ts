@@ -1,7 +1,7 @@
 /** The contract of the transport port, for every implementation. */
 import { describe, expect, it } from 'vitest';
-import type { DialFailure, Link, LinkClosed, LinkTransport } from '../../src/ports/index.ts';
-import { closeCodes, linkBufferedBytesMax } from '../../src/protocol/index.ts';
+import type { DialFailure, Link, LinkClosed, LinkTransport } from '../../src/node/ports/index.ts';
+import { closeCodes, linkBufferedBytesMax } from '../../src/node/protocol/index.ts';
 
 /** A node's side, as the contract uses it. */
 export interface ContractHost {

@@ -1,5 +1,5 @@
 /** Wraps a node's transport and records every line that arrives and every closed link. */
-import type { Link, LinkClosed, LinkTransport } from '../../src/ports/index.ts';
+import type { Link, LinkClosed, LinkTransport } from '../../src/node/ports/index.ts';
 import {
   abortReasonText,
   announceFirstBytesMax,
@@ -7,9 +7,9 @@ import {
   digestPayload,
   parseMessage,
   patchedVersion,
-} from '../../src/protocol/index.ts';
-import type { VersionMessage } from '../../src/protocol/types.ts';
-import { peekType } from '../../src/protocol/wire/peek-type.ts';
+} from '../../src/node/protocol/index.ts';
+import type { VersionMessage } from '../../src/node/protocol/types.ts';
+import { peekType } from '../../src/node/protocol/wire/peek-type.ts';
 import type { Recording } from './recording.ts';
 
 export function recordLinks(transport: LinkTransport, recording: Recording, name: string): LinkTransport {

@@ -2,8 +2,8 @@
  * Writes a conversation as text: one line for each message or event, with its time, and with names instead of
  * fingerprints.
  */
-import type { StoredEvent } from '../../src/ports/index.ts';
-import type { Json } from '../../src/protocol/types.ts';
+import type { StoredEvent } from '../../src/node/ports/index.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 
 const hexPattern = /\b[0-9a-f]{64}\b/g;
 const uuidPattern = /\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/g;

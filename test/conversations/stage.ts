@@ -1,7 +1,7 @@
 /** The nodes of a conversation and the commands that control them. */
 import { cpSync, rmSync } from 'node:fs';
 import type { SettledRequest } from '../../actors/index.ts';
-import type { Json } from '../../src/protocol/types.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 import { type NodeOptions, signerOf, TestGrove, type TestNode } from '../actors/test-grove.ts';
 import { recordLinks } from './recorded-links.ts';
 import { Recording } from './recording.ts';

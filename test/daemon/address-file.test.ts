@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { addressFileRetryMs, writeAddressFile } from '../../src/daemon/address-file.ts';
 import { silentNodeLog } from '../../src/daemon/log.ts';
-import { readNodeAddresses } from '../../src/operator/index.ts';
+import { readNodeAddresses } from '../../src/node/operator/index.ts';
 import { ManualClock } from '../machines/manual-clock.ts';
 
 const listening = ['127.0.0.1:7891', '[::1]:7891'];

@@ -6,12 +6,12 @@ import { InvitedDials } from '../../src/daemon/control/invited-dials.ts';
 import { type GroveNode, startNode } from '../../src/daemon/node.ts';
 import type { NodeOptions } from '../../src/daemon/node-options.ts';
 import { systemClock } from '../../src/daemon/system-ports.ts';
-import { enrolmentLimits } from '../../src/operator/enrolment/limits.ts';
-import { passingAlpn } from '../../src/operator/enrolment/passing-member.ts';
-import { currentPayload, wantedVersion } from '../../src/operator/grove-view.ts';
-import { askToEnrol, connectOver } from '../../src/operator/index.ts';
-import type { ControlSources } from '../../src/problems/control-sources.ts';
-import { singleHubAdvice } from '../../src/problems/reach.ts';
+import type { ControlSources } from '../../src/monitoring/problems/control-sources.ts';
+import { singleHubAdvice } from '../../src/monitoring/problems/reach.ts';
+import { enrolmentLimits } from '../../src/node/operator/enrolment/limits.ts';
+import { passingAlpn } from '../../src/node/operator/enrolment/passing-member.ts';
+import { currentPayload, wantedVersion } from '../../src/node/operator/grove-view.ts';
+import { askToEnrol, connectOver } from '../../src/node/operator/index.ts';
 import {
   decodeEnrolmentToken,
   decodeInvite,
@@ -29,9 +29,9 @@ import {
   signAnswer,
   utf8Bytes,
   valuesOf,
-} from '../../src/protocol/index.ts';
-import type { Result } from '../../src/protocol/types.ts';
-import { createEndpoint, createEphemeralIdentity, createNodeSigner } from '../../src/transport/index.ts';
+} from '../../src/node/protocol/index.ts';
+import type { Result } from '../../src/node/protocol/types.ts';
+import { createEndpoint, createEphemeralIdentity, createNodeSigner } from '../../src/node/transport/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { withDatabase } from '../support/migrated-database.ts';
 

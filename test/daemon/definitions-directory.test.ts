@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { silentNodeLog } from '../../src/daemon/log.ts';
 import { DefinitionsDirectory } from '../../src/deploy/operate/local/definitions-directory.ts';
-import { StoreError } from '../../src/store/index.ts';
+import { StoreError } from '../../src/node/store/index.ts';
 import { TestGrove } from '../actors/test-grove.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { expect, it } from 'vitest';
-import { migrationsDirectory } from '../../src/store/migrate.ts';
+import { migrationsDirectory } from '../../src/node/store/migrate.ts';
 import { ctl } from '../cli/ctl.ts';
 import {
   codesOf,

@@ -2,8 +2,8 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { downgradeWindowProblem } from '../../src/operator/downgrade-window.ts';
-import type { ControlSources } from '../../src/problems/control-sources.ts';
+import type { ControlSources } from '../../src/monitoring/problems/control-sources.ts';
+import { downgradeWindowProblem } from '../../src/node/operator/downgrade-window.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 
 it('a node refuses changes when lstat of may-go-back fails with another error than ENOENT', () => {

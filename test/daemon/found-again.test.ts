@@ -1,6 +1,6 @@
 /** Who is a member and who reads a secret in a grove that is founded again, on real nodes. */
 import { expect, it } from 'vitest';
-import { wantedVersion } from '../../src/operator/grove-view.ts';
+import { wantedVersion } from '../../src/node/operator/grove-view.ts';
 import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 type Four = [OperatedNode, OperatedNode, OperatedNode, OperatedNode];

@@ -1,7 +1,7 @@
 /** Real nodes, one of which accepts fewer inbound links than its grove has members. */
 import { expect, it } from 'vitest';
 import { readConfiguration } from '../../src/daemon/program/configuration.ts';
-import { inboundLinksMaxFor } from '../../src/protocol/index.ts';
+import { inboundLinksMaxFor } from '../../src/node/protocol/index.ts';
 import { type OperatedNode, operatedNode } from './secret-nodes.ts';
 
 // g[verify dial.hub-bound]

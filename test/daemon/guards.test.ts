@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { absentCode } from '../../src/cli/apply/absent-members.ts';
-import { guardCodes, guarded, guardsOf, unacceptedGuards } from '../../src/protocol/index.ts';
+import { guardCodes, guarded, guardsOf, unacceptedGuards } from '../../src/node/protocol/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, payloadOf, restarted } from './secret-nodes.ts';
 

@@ -1,11 +1,11 @@
 /** A whole node that asks at an address where a key answers that it does not know, and one that is asked. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../src/daemon/node.ts';
-import { signedPayloadOf } from '../../src/operator/grove-view.ts';
-import type { Introduction } from '../../src/ports/index.ts';
-import { lineBytesMax, utf8Bytes } from '../../src/protocol/index.ts';
-import { createEndpoint, createEphemeralIdentity, createGroveLinks } from '../../src/transport/index.ts';
-import { introductionAlpn } from '../../src/transport/introductions.ts';
+import { signedPayloadOf } from '../../src/node/operator/grove-view.ts';
+import type { Introduction } from '../../src/node/ports/index.ts';
+import { lineBytesMax, utf8Bytes } from '../../src/node/protocol/index.ts';
+import { createEndpoint, createEphemeralIdentity, createGroveLinks } from '../../src/node/transport/index.ts';
+import { introductionAlpn } from '../../src/node/transport/introductions.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 
 const listen = ['127.0.0.1:0'];

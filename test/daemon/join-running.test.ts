@@ -5,13 +5,13 @@ import { preparingJoins } from '../../src/daemon/control/prepare-joins.ts';
 import { DefaultListening } from '../../src/daemon/default-listening.ts';
 import type { AskingNode } from '../../src/daemon/enrol-node.ts';
 import { startNode } from '../../src/daemon/node.ts';
-import { refuse } from '../../src/operator/index.ts';
+import { refuse } from '../../src/node/operator/index.ts';
 import {
   assert,
   decodeEnrolmentToken,
   encodeEnrolmentToken,
   inviteFromParts,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { expectToFollow, groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';
 

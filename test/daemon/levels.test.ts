@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
 import { listApps, listMappings, showApp } from '../../src/deploy/operate/local/app-views.ts';
-import { wantedVersion } from '../../src/operator/grove-view.ts';
+import { wantedVersion } from '../../src/node/operator/grove-view.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { isLongRun } from '../long-run.ts';
 import { groveOf, type OperatedNode, operatedNode } from './secret-nodes.ts';

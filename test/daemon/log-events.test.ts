@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { logEvents } from '../../src/daemon/log-events.ts';
 import { journalLine } from '../../src/daemon/program/journal.ts';
 import { eventWarning } from '../../src/deploy/operate/words/event-warnings.ts';
-import type { NodeLog } from '../../src/ports/index.ts';
-import type { Json } from '../../src/protocol/types.ts';
+import type { NodeLog } from '../../src/node/ports/index.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 
 function levelOf(type: string, data: { readonly [key: string]: Json }): string {
   const levels: string[] = [];

@@ -7,7 +7,7 @@ import { relayStateOf } from '../../actors/index.ts';
 import { recoveryKeyPlaceNote } from '../../actors/payloads/leader-notes.ts';
 import { revocationReportersNote } from '../../actors/payloads/stored-grove.ts';
 import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
-import { openStore } from '../../src/store/index.ts';
+import { openStore } from '../../src/node/store/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import {

@@ -3,8 +3,8 @@
  * test knows nothing of the leader's rule: only what the operator typed, and what the command printed. `READER_SEEDS` plays more seeds.
  */
 import { expect, it } from 'vitest';
-import { knownReports } from '../../src/operator/grove-view.ts';
-import { secretsByKey } from '../../src/protocol/index.ts';
+import { knownReports } from '../../src/node/operator/grove-view.ts';
+import { secretsByKey } from '../../src/node/protocol/index.ts';
 import { SeededRandom } from '../../src/simulation/world/seeded-random.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, openedBy, operatedNode, payloadOf } from './secret-nodes.ts';

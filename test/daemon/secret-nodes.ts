@@ -3,8 +3,8 @@ import { expect, onTestFinished, vi } from 'vitest';
 import { startNode } from '../../src/daemon/node.ts';
 import type { NodeOptions } from '../../src/daemon/node-options.ts';
 import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
-import { wantedVersion } from '../../src/operator/grove-view.ts';
-import { type Payload, secretsByKey } from '../../src/protocol/index.ts';
+import { wantedVersion } from '../../src/node/operator/grove-view.ts';
+import { type Payload, secretsByKey } from '../../src/node/protocol/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { withDatabase } from '../support/migrated-database.ts';
 

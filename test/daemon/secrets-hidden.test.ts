@@ -10,7 +10,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { renderTemplate } from '../../src/deploy/apps/index.ts';
 import { listApps } from '../../src/deploy/operate/local/app-views.ts';
-import { helperNames } from '../../src/protocol/index.ts';
+import { helperNames } from '../../src/node/protocol/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { temporaryDirectory } from '../deploy/apps/fixture.ts';
 import { operatedNode } from './secret-nodes.ts';

@@ -2,7 +2,7 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { certificateProblem } from '../../src/inspector/certificate.ts';
-import { selfSignedCertificate } from '../../src/transport/certificate.ts';
+import { selfSignedCertificate } from '../../src/node/transport/certificate.ts';
 
 const pair = () => generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;
 const pem = (key: KeyObject) => key.export({ format: 'pem', type: 'pkcs8' }).toString();

@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { releasesOf } from '../../src/deploy/operate/fleet/releases.ts';
-import { historyVersionsMax } from '../../src/protocol/limits.ts';
+import { historyVersionsMax } from '../../src/node/protocol/limits.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import { SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
 import { type CtlOptions, ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 
 const definition = `app: shop
 user: root

@@ -4,7 +4,7 @@ import { NodeClock } from '../actors/test-grove.ts';
 import { ctl } from '../cli/ctl.ts';
 import { trustingVerifier } from '../daemon/going-back/release-grove.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
-import { startNode } from '../operator/fixture.ts';
+import { startNode } from '../node/operator/fixture.ts';
 
 it('warns of each change that makes a member run its failed release again, and of no other', async () => {
   const node = await startNode();

@@ -1,12 +1,12 @@
 /** `apps fleet` and `members NAME`. The members are real nodes, whose time passes when a test says so. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { appDefinitionSchema } from '../../src/deploy/apps/index.ts';
-import { listedAppsMax } from '../../src/protocol/index.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { listedAppsMax } from '../../src/node/protocol/index.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import type { TestNode } from '../actors/test-grove.ts';
 import { ctl } from '../cli/ctl.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 
 let node: OperatorNode;
 let nelson: TestNode;

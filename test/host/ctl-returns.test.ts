@@ -4,12 +4,12 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { assignedDefinition } from '../../src/deploy/apps/index.ts';
 import type { DefinitionVerifier } from '../../src/deploy/ports.ts';
-import { assert, readReturns, readSignedApp } from '../../src/protocol/index.ts';
+import { assert, readReturns, readSignedApp } from '../../src/node/protocol/index.ts';
 import { SimulatedSigners } from '../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, type TestNode } from '../actors/test-grove.ts';
 import { ctl } from '../cli/ctl.ts';
 import { makeSigningKey, type SigningKey } from '../deploy/apps/signing-key.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 
 let node: OperatorNode;
 let key: SigningKey;

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { TestNode } from '../actors/test-grove.ts';
 import { ctl } from '../cli/ctl.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 
 let node: OperatorNode;
 let spare: TestNode;

@@ -5,12 +5,12 @@ import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { brotli } from '../../src/deploy/files/brotli.ts';
 import type { UploadPiece } from '../../src/deploy/ports.ts';
-import { refuse } from '../../src/protocol/index.ts';
+import { refuse } from '../../src/node/protocol/index.ts';
 import { hexNoise, madeSource, noise } from '../../src/simulation/world/made-source.ts';
 import { refOf, SimulatedBlocks } from '../../src/simulation/world/simulated-blocks.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
-import { type OperatorNode, startNode } from '../operator/fixture.ts';
+import { type OperatorNode, startNode } from '../node/operator/fixture.ts';
 
 type Files = { readonly [name: string]: Uint8Array };
 

@@ -1,7 +1,7 @@
 /** A user id that has no account and no `HOME`, as in a container that runs with `--user 54321`. */
 import { expect, it } from 'vitest';
 import { readConfiguration } from '../../src/daemon/program/configuration.ts';
-import { loadUserKey } from '../../src/operator/index.ts';
+import { loadUserKey } from '../../src/node/operator/index.ts';
 
 const userId = 54_321;
 

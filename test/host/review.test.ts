@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { operatedNode, payloadOf } from '../daemon/secret-nodes.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';

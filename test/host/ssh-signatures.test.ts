@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { readAppSigners, signAppText, verifySignedApp } from '../../src/deploy/apps/index.ts';
-import { parseAppSigners } from '../../src/protocol/index.ts';
+import { parseAppSigners } from '../../src/node/protocol/index.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'signatures-'));

@@ -4,7 +4,7 @@ import { methods } from '../../src/daemon/methods/index.ts';
 import type { FeedFrame } from '../../src/inspector/contract.ts';
 import { PageQueries } from '../../src/inspector/queries/page-queries.ts';
 import { Rounds, type RoundsOptions } from '../../src/inspector/queries/rounds.ts';
-import type { Clock, EventDelivery } from '../../src/ports/index.ts';
+import type { Clock, EventDelivery } from '../../src/node/ports/index.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

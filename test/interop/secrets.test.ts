@@ -14,8 +14,8 @@ import {
   openSecretValue,
   sealSecretValue,
   unwrapKey,
-} from '../../src/protocol/index.ts';
-import { wrapKeyFor } from '../protocol/fixtures.ts';
+} from '../../src/node/protocol/index.ts';
+import { wrapKeyFor } from '../node/protocol/fixtures.ts';
 import { agreementOfSeed, createPureSigner } from '../support/pure-signer.ts';
 
 const program = join(import.meta.dirname, 'open-secret.py');

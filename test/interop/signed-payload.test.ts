@@ -16,7 +16,7 @@ import {
   spkiOfKey,
   validatePayload,
   verifyDigest,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
 
 interface Vector {

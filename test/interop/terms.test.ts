@@ -17,7 +17,7 @@ import {
   spkiOfKey,
   termChainOf,
   verifyTerms,
-} from '../../src/protocol/index.ts';
+} from '../../src/node/protocol/index.ts';
 import { createPureSigner } from '../support/pure-signer.ts';
 
 type Terms = readonly [FirstTerm, ...NextTerm[]];

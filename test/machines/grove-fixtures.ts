@@ -2,7 +2,7 @@
 import type { CandidateVerified } from '../../machines/applier/applier-actors.ts';
 import type { JoinPin, Membership } from '../../machines/events.ts';
 import type { Candidate } from '../../machines/peer/peer-events.ts';
-import type { Json, Payload, RequestActor } from '../../src/protocol/types.ts';
+import type { Json, Payload, RequestActor } from '../../src/node/protocol/types.ts';
 import {
   example,
   examplePayload,
@@ -12,7 +12,7 @@ import {
   leader,
   noon,
   versionOf,
-} from '../protocol/fixtures.ts';
+} from '../node/protocol/fixtures.ts';
 
 /** Fingerprints of the members besides the leader, and of a node that is not a member. */
 export const [own = '', second = '', third = '', last = ''] = fingerprints;

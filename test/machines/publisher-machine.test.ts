@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { Publish } from '../../machines/events.ts';
 import type { PublishInput } from '../../machines/publisher/publisher-events.ts';
 import { publisherMachine } from '../../machines/publisher/publisher-machine.ts';
-import { publishQueueMax } from '../../src/protocol/index.ts';
-import { leader } from '../protocol/fixtures.ts';
+import { publishQueueMax } from '../../src/node/protocol/index.ts';
+import { leader } from '../node/protocol/fixtures.ts';
 import { membershipOf, operator, own, second, third } from './grove-fixtures.ts';
 import { begin, type Row, said, step, walk } from './transition-rows.ts';
 

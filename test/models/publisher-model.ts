@@ -2,8 +2,8 @@
 import { assign } from 'xstate';
 import type { Membership, Publish } from '../../machines/events.ts';
 import { publisherMachine } from '../../machines/index.ts';
-import { publishQueueMax } from '../../src/protocol/index.ts';
-import type { VersionId } from '../../src/protocol/types.ts';
+import { publishQueueMax } from '../../src/node/protocol/index.ts';
+import type { VersionId } from '../../src/node/protocol/types.ts';
 import { operator } from '../machines/grove-fixtures.ts';
 import { redefined, state } from './mistakes.ts';
 import type { Model, Moment, Possible } from './model.ts';

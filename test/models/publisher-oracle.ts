@@ -6,7 +6,7 @@ import type { EventFrom } from 'xstate';
 import type { Membership } from '../../machines/events.ts';
 import type { publisherMachine } from '../../machines/index.ts';
 import type { PublishInput } from '../../machines/publisher/publisher-events.ts';
-import type { VersionId } from '../../src/protocol/types.ts';
+import type { VersionId } from '../../src/node/protocol/types.ts';
 import type { Row } from '../machines/transition-rows.ts';
 import { demand, type Happening, to } from './model.ts';
 

@@ -1,7 +1,7 @@
 /** Helpers for apps on real nodes: commands that record their input, and functions that wait for them. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Json } from '../../src/protocol/types.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 import type { Daemon, Place, Watch } from './support.ts';
 
 export interface Member {

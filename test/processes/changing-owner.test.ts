@@ -8,7 +8,7 @@ import { ownerWarnings } from '../../src/deploy/apps/index.ts';
 import type { AppDefinition } from '../../src/deploy/apps/rules/index.ts';
 import { createHelperClient, portOf } from '../../src/deploy/helper/index.ts';
 import type { ChangeOutcome } from '../../src/deploy/ports.ts';
-import { findAccount, userName } from '../../src/files/index.ts';
+import { findAccount, userName } from '../../src/support/files/index.ts';
 import { makeSigningKey } from '../deploy/apps/signing-key.ts';
 import { helperPlace, isRoot } from '../deploy/helper/helper-fixture.ts';
 import { sourceTasks } from '../deploy/helper/source-fixture.ts';

@@ -5,7 +5,7 @@ import { closeSync, openSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ctl } from '../cli/ctl.ts';
-import { startNode } from '../operator/fixture.ts';
+import { startNode } from '../node/operator/fixture.ts';
 import { ctlProgram, startChild, within } from './support.ts';
 
 /** Linux' file that takes nothing: every write fails as on a full disk. */

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Json } from '../../src/protocol/types.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 import { askUntil, createPlace, ctl, ctlProgram, type Place } from './support.ts';
 
 interface Check {

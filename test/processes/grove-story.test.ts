@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, describe, expect, it } from 'vitest';
-import { encodeInvite } from '../../src/protocol/index.ts';
+import { encodeInvite } from '../../src/node/protocol/index.ts';
 import { longRun } from '../long-run.ts';
 import { createPlace, ctlProgram, type Daemon, type Place, type Watch } from './support.ts';
 

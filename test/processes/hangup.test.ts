@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { helperThreadFlag } from '../../src/heap/index.ts';
+import { helperThreadFlag } from '../../src/support/heap/index.ts';
 import { variations } from '../long-run.ts';
 import { createPlace, type Place } from './support.ts';
 

@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
-import { quiche } from '../../src/transport/quic/native.ts';
-import { packetType, rawConfig } from '../transport/raw-peer.ts';
+import { createEphemeralIdentity, type Identity } from '../../src/node/transport/index.ts';
+import { quiche } from '../../src/node/transport/quic/native.ts';
+import { packetType, rawConfig } from '../node/transport/raw-peer.ts';
 import { expectService, growth, growthBytesMax, type HostileGrove, startGrove } from './hostile-node.ts';
 
 let grove: HostileGrove;

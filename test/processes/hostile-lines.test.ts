@@ -1,6 +1,6 @@
 /** A member that sends invalid lines over its link, and opens unexpected streams. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Endpoint } from '../../src/transport/index.ts';
+import type { Endpoint } from '../../src/node/transport/index.ts';
 import { expectService, growth, growthBytesMax, type HostileGrove, startGrove } from './hostile-node.ts';
 import { dialNode, greet, honestHello, hostileEndpoint, openLink } from './hostile-peer.ts';
 

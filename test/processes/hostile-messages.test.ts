@@ -1,13 +1,13 @@
 /** A member that sends well-formed messages with invalid fields, payloads and texts. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Json, SignedPayload } from '../../src/protocol/index.ts';
+import type { Json, SignedPayload } from '../../src/node/protocol/index.ts';
 import {
   createEphemeralIdentity,
   type Endpoint,
   type Identity,
   loadIdentity,
-} from '../../src/transport/index.ts';
-import { rawConfig, rawDial } from '../transport/raw-peer.ts';
+} from '../../src/node/transport/index.ts';
+import { rawConfig, rawDial } from '../node/transport/raw-peer.ts';
 import { expectService, type HostileGrove, startGrove, statusOf } from './hostile-node.ts';
 import {
   greet,

@@ -1,8 +1,8 @@
 /** A member that announces payloads without sending them, and reports false addresses. */
 import { createSocket, type Socket } from 'node:dgram';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Json } from '../../src/protocol/index.ts';
-import { createEphemeralIdentity, type Endpoint, type Identity } from '../../src/transport/index.ts';
+import type { Json } from '../../src/node/protocol/index.ts';
+import { createEphemeralIdentity, type Endpoint, type Identity } from '../../src/node/transport/index.ts';
 import {
   expectService,
   growth,

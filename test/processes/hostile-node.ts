@@ -5,14 +5,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { helperThreadFlag } from '../../src/heap/index.ts';
 import {
   type ClosableOperatorClient,
   connectOperator,
   readLocalOperatorKey,
-} from '../../src/operator/index.ts';
-import type { Json } from '../../src/protocol/index.ts';
-import { createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
+} from '../../src/node/operator/index.ts';
+import type { Json } from '../../src/node/protocol/index.ts';
+import { createEphemeralIdentity, type Identity } from '../../src/node/transport/index.ts';
+import { helperThreadFlag } from '../../src/support/heap/index.ts';
 
 const daemon = join(import.meta.dirname, '../../dist/src/daemon/seedlingd.js');
 

@@ -12,12 +12,12 @@ import {
   operatorLimits,
   packageVersion,
   readLocalOperatorKey,
-} from '../../src/operator/index.ts';
-import type { Entry } from '../../src/operator/method.ts';
-import type { Json } from '../../src/protocol/index.ts';
-import type { Connection, Endpoint, Stream } from '../../src/transport/index.ts';
+} from '../../src/node/operator/index.ts';
+import type { Entry } from '../../src/node/operator/method.ts';
+import type { Json } from '../../src/node/protocol/index.ts';
+import type { Connection, Endpoint, Stream } from '../../src/node/transport/index.ts';
 import { longRun } from '../long-run.ts';
-import { sendRaw } from '../operator/fixture.ts';
+import { sendRaw } from '../node/operator/fixture.ts';
 import {
   expectService,
   growth,

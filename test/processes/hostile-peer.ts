@@ -1,15 +1,20 @@
 /** A member that breaks the protocol: it uses the real transport and sends whatever a test wants. */
 import { createHash, sign } from 'node:crypto';
-import type { LinkClosed } from '../../src/ports/transport.ts';
-import { type Json, type PayloadSigner, type SignedPayload, signPayload } from '../../src/protocol/index.ts';
+import type { LinkClosed } from '../../src/node/ports/transport.ts';
+import {
+  type Json,
+  type PayloadSigner,
+  type SignedPayload,
+  signPayload,
+} from '../../src/node/protocol/index.ts';
 import {
   type Connection,
   createEndpoint,
   type Endpoint,
   type Identity,
   type Stream,
-} from '../../src/transport/index.ts';
-import { Inbox } from '../transport/fixture.ts';
+} from '../../src/node/transport/index.ts';
+import { Inbox } from '../node/transport/fixture.ts';
 import type { HostileGrove, NodeProcess } from './hostile-node.ts';
 
 export const groveAlpn = 'bes.grove/1';

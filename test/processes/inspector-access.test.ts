@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Sessions } from '../../src/inspector/access.ts';
 import { sessionMs } from '../../src/inspector/limits.ts';
-import { selfSignedCertificate } from '../../src/transport/certificate.ts';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { selfSignedCertificate } from '../../src/node/transport/certificate.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import { type Asked, ask, call, openFeed, openSocket, type Page, pageOf, signIn } from '../inspector/http.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 

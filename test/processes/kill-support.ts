@@ -1,5 +1,5 @@
 /** Shared helpers of the tests that kill nodes at random moments. */
-import { nextBelow, seedRandom } from '../../src/protocol/index.ts';
+import { nextBelow, seedRandom } from '../../src/node/protocol/index.ts';
 import type { Daemon, Watch } from './support.ts';
 
 /** A node that is replaced by its next life. */

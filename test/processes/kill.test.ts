@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { OperatorClient } from '../../src/operator/index.ts';
+import type { OperatorClient } from '../../src/node/operator/index.ts';
 import { chance, type Killable } from './kill-support.ts';
 import { createPlace, type Place, type Watch } from './support.ts';
 

@@ -6,7 +6,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { shortSpelling } from '../../src/protocol/index.ts';
+import { shortSpelling } from '../../src/node/protocol/index.ts';
 import { variations } from '../long-run.ts';
 import { unpackReleased } from '../released/program.ts';
 import { allLinked, levelWith } from './publishing.ts';

@@ -2,7 +2,7 @@
 
 import { cpSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { OperatorClient } from '../../src/operator/index.ts';
+import type { OperatorClient } from '../../src/node/operator/index.ts';
 import { longRun } from '../long-run.ts';
 import { createPlace, type Daemon, type Place } from './support.ts';
 

@@ -1,7 +1,7 @@
 /** A real node with a leader of another program, which leaves out what the protocol lets it leave out. */
 import { afterEach, expect, it } from 'vitest';
-import { digestPayload } from '../../src/protocol/index.ts';
-import { createEndpoint, createEphemeralIdentity, type Endpoint } from '../../src/transport/index.ts';
+import { digestPayload } from '../../src/node/protocol/index.ts';
+import { createEndpoint, createEphemeralIdentity, type Endpoint } from '../../src/node/transport/index.ts';
 import { groveAlpn, signedBy } from './hostile-peer.ts';
 import { createPlace } from './support.ts';
 

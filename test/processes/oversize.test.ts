@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { payloadBytesLeaderMax } from '../../src/protocol/index.ts';
-import type { Endpoint, Identity } from '../../src/transport/index.ts';
+import { payloadBytesLeaderMax } from '../../src/node/protocol/index.ts';
+import type { Endpoint, Identity } from '../../src/node/transport/index.ts';
 import { expectService, type HostileGrove, startGrove, statusOf } from './hostile-node.ts';
 import {
   greet,

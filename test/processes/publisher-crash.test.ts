@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import type { VersionId } from '../../src/protocol/types.ts';
+import type { VersionId } from '../../src/node/protocol/types.ts';
 import { type Child, connectLocally, createPlace, ctl, type Place, startChild, within } from './support.ts';
 
 /** By default every step kills one leader in its first publish. Further rounds also kill leaders in their second. */

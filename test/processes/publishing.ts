@@ -1,7 +1,7 @@
 /** Forming a grove of real nodes, and publishing to it. */
 import { expect, vi } from 'vitest';
 import type { Rollout } from '../../src/deploy/operate/contract/rollout-results.ts';
-import type { PeerStatus } from '../../src/operator/served-node.ts';
+import type { PeerStatus } from '../../src/node/operator/served-node.ts';
 import { askUntil, connectLocally, type Daemon, deadlineMs, type Place } from './support.ts';
 
 /** Makes `leader` found a grove that the others join, and waits until a param has come to all. */

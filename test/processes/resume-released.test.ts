@@ -3,7 +3,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { digestPayload } from '../../src/protocol/index.ts';
+import { digestPayload } from '../../src/node/protocol/index.ts';
 import { unpackReleased } from '../released/program.ts';
 import { createPlace, type Daemon, deadlineMs } from './support.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, it, onTestFinished } from 'vitest';
 import { runCtl } from '../../src/cli/index.ts';
-import { shellWord } from '../../src/protocol/index.ts';
+import { shellWord } from '../../src/node/protocol/index.ts';
 import { helperPlace, ownUser } from '../deploy/helper/helper-fixture.ts';
 import { releasedCommandLine, unpackReleased } from '../released/program.ts';
 import { createPlace, ctlProgram, type Daemon, deadlineMs } from './support.ts';

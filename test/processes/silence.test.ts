@@ -7,7 +7,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, type ExpectStatic, it as plain, type TestContext } from 'vitest';
 import type { Rollout } from '../../src/deploy/operate/contract/rollout-results.ts';
-import type { EventLine } from '../../src/operator/index.ts';
+import type { EventLine } from '../../src/node/operator/index.ts';
 import { isLongRun, variations } from '../long-run.ts';
 import { type Cable, canSeparate, layCable, type Machine } from './namespaces.ts';
 import { type Child, createPlace, ctlProgram, type Daemon, type Place, startChild } from './support.ts';

@@ -5,14 +5,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { LinkClosed } from '../../src/ports/transport.ts';
+import type { LinkClosed } from '../../src/node/ports/transport.ts';
 import {
   createEphemeralIdentity,
   type Endpoint,
   type Identity,
   transportLimits,
-} from '../../src/transport/index.ts';
-import { rawConfig, rawDial } from '../transport/raw-peer.ts';
+} from '../../src/node/transport/index.ts';
+import { rawConfig, rawDial } from '../node/transport/raw-peer.ts';
 import {
   expectCleanLog,
   expectService,

@@ -7,7 +7,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Database from 'better-sqlite3';
 import type { Rollout } from '../../src/deploy/operate/contract/rollout-results.ts';
-import type { Json } from '../../src/protocol/types.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 import { mountSmallDisk } from './small-disk.ts';
 import { askUntil, connectLocally, type Daemon, type Place } from './support.ts';
 

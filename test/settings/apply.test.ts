@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { createEphemeralIdentity } from '../../src/transport/index.ts';
+import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode } from '../daemon/secret-nodes.ts';
 import { requestOf } from './support.ts';

@@ -1,7 +1,7 @@
 /** Files of Compose, Ansible and Hiera, applied to a real leader. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { allValues, isSealed } from '../../src/protocol/index.ts';
+import { allValues, isSealed } from '../../src/node/protocol/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode, openedBy, payloadOf } from '../daemon/secret-nodes.ts';
 

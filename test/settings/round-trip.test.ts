@@ -1,8 +1,8 @@
 /** For any grove: `export`, `apply --prune` and `export` again give the same file, and publish nothing. */
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { labelProblem } from '../../src/protocol/index.ts';
-import { plainLabel } from '../../src/text/index.ts';
+import { labelProblem } from '../../src/node/protocol/index.ts';
+import { plainLabel } from '../../src/support/text/index.ts';
 import { ctl } from '../cli/ctl.ts';
 import { groveOf, type OperatedNode } from '../daemon/secret-nodes.ts';
 import { isLongRun, variations } from '../long-run.ts';

@@ -1,6 +1,6 @@
 /** One connection to a real node, for methods that no command calls and for many requests. */
 import { onTestFinished } from 'vitest';
-import type { Json } from '../../src/protocol/types.ts';
+import type { Json } from '../../src/node/protocol/types.ts';
 import { connectLocally } from '../processes/support.ts';
 
 /** The function rejects with the node's message, and with the refusal as the cause. */

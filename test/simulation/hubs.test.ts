@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { bookOf } from '../../actors/address-book.ts';
 import { waitingPayloadsMax } from '../../actors/links/send-slots.ts';
 import { verdictsOf } from '../../src/deploy/rollouts/actors/member-verdicts.ts';
-import { hasAnswered } from '../../src/protocol/index.ts';
+import { hasAnswered } from '../../src/node/protocol/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
 import { reachable } from '../../src/simulation/checks/reports-come-in-time.ts';
 import { partition } from '../../src/simulation/world/conditions.ts';

@@ -3,13 +3,13 @@
  * their own order, derived from the written rules.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import type * as PayloadOrder from '../../src/protocol/payload/payload-order.ts';
-import type { VersionId } from '../../src/protocol/types.ts';
+import type * as PayloadOrder from '../../src/node/protocol/payload/payload-order.ts';
+import type { VersionId } from '../../src/node/protocol/types.ts';
 import type { World } from '../../src/simulation/world/world.ts';
 
 type CompareTermChains = typeof PayloadOrder.compareTermChains;
 const planted = { order: null as ((real: CompareTermChains) => CompareTermChains) | null };
-const orderModule = '../../src/protocol/payload/payload-order.ts';
+const orderModule = '../../src/node/protocol/payload/payload-order.ts';
 
 let scenarioNamed: typeof import('../../src/simulation/scenarios/index.ts').scenarioNamed;
 let playScenario: typeof import('../../src/simulation/scenarios/play-scenario.ts').playScenario;

@@ -1,7 +1,7 @@
 /** The checks of levels and trials find nothing in a sound grove, and each finds planted mistakes. */
 import { describe, expect, it } from 'vitest';
 import type { DeployPorts } from '../../src/deploy/actors/deploy-ports.ts';
-import type { PayloadCommit } from '../../src/ports/index.ts';
+import type { PayloadCommit } from '../../src/node/ports/index.ts';
 import { standardChecks } from '../../src/simulation/checks/index.ts';
 import { unfollowed } from '../../src/simulation/checks/values-by-the-rules.ts';
 import { type Plan, play } from '../../src/simulation/plan/index.ts';

@@ -9,7 +9,7 @@ import { reportsActor as reports } from '../../actors/gossip/reports-actor.ts';
 import { providedSupervisor } from '../../actors/provide.ts';
 import type { DeployStore } from '../../src/deploy/ports.ts';
 import { openDeployStore } from '../../src/deploy/store/index.ts';
-import type { Clock, Link, LinkTransport } from '../../src/ports/index.ts';
+import type { Clock, Link, LinkTransport } from '../../src/node/ports/index.ts';
 import { reportsComeInTime } from '../../src/simulation/checks/reports-come-in-time.ts';
 import { type Plan, type PlayOptions, play } from '../../src/simulation/plan/index.ts';
 import { scriptOf } from '../../src/simulation/scenarios/play-scenario.ts';

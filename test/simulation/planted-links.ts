@@ -1,7 +1,7 @@
 /** Plants mistakes in the links of a simulated node. */
 import { providedSupervisor } from '../../actors/provide.ts';
 import type { linksMachine } from '../../machines/index.ts';
-import type { Link, LinkTransport } from '../../src/ports/index.ts';
+import type { Link, LinkTransport } from '../../src/node/ports/index.ts';
 
 /** Links go through `change` on their way to whoever dialled or listens. */
 export function withLinks(transport: LinkTransport, change: (link: Link) => Link): LinkTransport {

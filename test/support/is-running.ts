@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { isCode } from '../../src/files/index.ts';
+import { isCode } from '../../src/support/files/index.ts';
 
 /** A killed process that nobody has reaped yet does not count. */
 export function isRunning(pid: number): boolean {

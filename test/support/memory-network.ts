@@ -11,7 +11,7 @@ import type {
   LinkHandler,
   LinkTransport,
   TrustVerdict,
-} from '../../src/ports/transport.ts';
+} from '../../src/node/ports/transport.ts';
 
 interface NetworkClock {
   setTimeout(callback: () => void, delayMs: number): unknown;

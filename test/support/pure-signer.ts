@@ -1,9 +1,9 @@
 /** A node's signer in plain JavaScript. It opens secrets too, which takes more code than signing: the page does without. */
 
-import { signerOfSeed } from '../../src/protocol/crypto/ed25519.ts';
-import { type Agree, agreeWith } from '../../src/protocol/crypto/hpke.ts';
-import { decodeHex } from '../../src/protocol/encoding/hex.ts';
-import { agreementSecret } from '../../src/protocol/secrets/secret-values.ts';
+import { signerOfSeed } from '../../src/node/protocol/crypto/ed25519.ts';
+import { type Agree, agreeWith } from '../../src/node/protocol/crypto/hpke.ts';
+import { decodeHex } from '../../src/node/protocol/encoding/hex.ts';
+import { agreementSecret } from '../../src/node/protocol/secrets/secret-values.ts';
 
 export function agreementOfSeed(seed: Uint8Array): Agree {
   return agreeWith(agreementSecret(seed));

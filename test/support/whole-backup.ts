@@ -6,7 +6,7 @@ import {
   verifyArchive,
   writeArchive,
 } from '../../src/backup/archive.ts';
-import { contentOf } from '../../src/files/index.ts';
+import { contentOf } from '../../src/support/files/index.ts';
 
 export async function packBackup(
   files: readonly ArchivedFile[],

@@ -7,9 +7,9 @@ import { expect, vi } from 'vitest';
 import { type GroveNode, startNode } from '../../src/daemon/node.ts';
 import type { NodeOptions } from '../../src/daemon/node-options.ts';
 import { rolloutOf } from '../../src/deploy/operate/fleet/rollout.ts';
-import { signedPayloadOf } from '../../src/operator/grove-view.ts';
-import type { Json, SignedPayload } from '../../src/protocol/index.ts';
-import { type Identity, loadIdentity } from '../../src/transport/index.ts';
+import { signedPayloadOf } from '../../src/node/operator/grove-view.ts';
+import type { Json, SignedPayload } from '../../src/node/protocol/index.ts';
+import { type Identity, loadIdentity } from '../../src/node/transport/index.ts';
 import { ctl, temporaryDirectory } from '../cli/ctl.ts';
 import { hostileEndpoint, type Line, openLink, versionLine } from '../processes/hostile-peer.ts';
 

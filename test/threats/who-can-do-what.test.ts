@@ -3,17 +3,17 @@
  * the last ones change its leader.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { askToEnrol, connectOperator, readLocalOperatorKey } from '../../src/operator/index.ts';
+import { askToEnrol, connectOperator, readLocalOperatorKey } from '../../src/node/operator/index.ts';
 import {
   closeCodes,
   decodeEnrolmentToken,
   type Json,
   payloadView,
   type SignedPayload,
-} from '../../src/protocol/index.ts';
-import { createEphemeralIdentity, type Identity } from '../../src/transport/index.ts';
+} from '../../src/node/protocol/index.ts';
+import { createEphemeralIdentity, type Identity } from '../../src/node/transport/index.ts';
+import { startRelay } from '../node/transport/relay.ts';
 import { hostileEndpoint, signedBy } from '../processes/hostile-peer.ts';
-import { startRelay } from '../transport/relay.ts';
 import { PreparedGrove, type RealNode, secretValues, talk } from './prepared-grove.ts';
 
 const grove = new PreparedGrove();

@@ -31,8 +31,8 @@ export function operatorEventTypes(tree: Tree): readonly string[] {
 
 /** docs/reference/errors.md lists refusals, abort reasons, close codes and exit codes, each in a section of its own. */
 export function checkErrorCodes(tree: Tree): readonly Finding[] {
-  const types = 'src/protocol/types.ts';
-  const close = 'src/protocol/wire/close-codes.ts';
+  const types = 'src/node/protocol/types.ts';
+  const close = 'src/node/protocol/wire/close-codes.ts';
   const exit = 'src/cli/exit.ts';
   const reasons = ['KnownAbortReason', 'OtherAbortReason'].flatMap((name) => unionMembers(tree, types, name));
   const sections = [
@@ -46,7 +46,7 @@ export function checkErrorCodes(tree: Tree): readonly Finding[] {
 
 /** docs/operating/problems.md explains every problem that a node can report. */
 export function checkProblemCodes(tree: Tree): readonly Finding[] {
-  const code = 'src/protocol/problems/problem-table.ts';
+  const code = 'src/node/protocol/problems/problem-table.ts';
   const declared = listedValues(tree, code, 'problemTable');
   return compare(tree, {
     document: 'docs/operating/problems.md',

@@ -33,17 +33,17 @@ const kinds: { readonly [name: string]: Kind } = {
 const owners: { readonly [prefix: string]: readonly Kind[] } = {
   'src/daemon/': ['clock', 'timers', 'environment', 'console'],
   'src/library/': ['clock', 'timers'],
-  'src/notifier/': ['clock', 'timers'],
-  'src/problems/': ['clock', 'timers'],
+  'src/monitoring/notifier/': ['clock', 'timers'],
+  'src/monitoring/problems/': ['clock', 'timers'],
   'src/cli/': ['clock', 'timers', 'environment', 'console'],
   'src/demo/': ['clock', 'timers', 'environment', 'console'],
   'src/deploy/helper/seedling-helper.ts': ['clock', 'timers', 'environment'],
   // It hands the environment on to a child process, and reads nothing from it.
-  'src/files/name-look-up.ts': ['environment'],
-  'src/files/process-clock.ts': ['clock', 'timers'],
-  'src/heap/': ['timers'],
-  'src/transport/': ['clock', 'timers'],
-  'src/operator/': ['clock', 'timers'],
+  'src/support/files/name-look-up.ts': ['environment'],
+  'src/support/files/process-clock.ts': ['clock', 'timers'],
+  'src/support/heap/': ['timers'],
+  'src/node/transport/': ['clock', 'timers'],
+  'src/node/operator/': ['clock', 'timers'],
   // Runs in a command or a program, and never among the actors.
   'src/deploy/operate/wait/': ['clock', 'timers'],
   // Runs only in the daemon, and gives the event loop a turn between two files.

@@ -10,18 +10,7 @@ import {
   type Tree,
 } from './tree.ts';
 
-const folders = [
-  'protocol',
-  'ports',
-  'keys',
-  'transport',
-  'store',
-  'operator',
-  'daemon',
-  'library',
-  'problems',
-  'notifier',
-];
+const folders = ['node', 'daemon', 'library', 'monitoring'];
 const nodeAndDaemon = pathsLike('machines/', 'actors/', ...folders.map((folder) => `src/${folder}/`));
 
 /** Overloads, and a value with a type of its name in the same file, are one definition. A re-export is none. */

@@ -6,8 +6,8 @@
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { connect } from '../../../dist/src/cli/library/index.js';
-import { helperThreadFlag } from '../../../dist/src/heap/index.js';
 import { follow } from '../../../dist/src/library/follow/index.js';
+import { helperThreadFlag } from '../../../dist/src/support/heap/index.js';
 import { fileOf } from '../../lib/builds.mjs';
 import { afterEveryReplica } from '../node-under-test.mjs';
 import { createNode as createEmbedded } from './grove.mjs';
@@ -21,7 +21,7 @@ export function createNode(options) {
 }
 
 async function createLeader(options) {
-  const { encodeInvite } = await import('../../../src/protocol/joining/invite.ts');
+  const { encodeInvite } = await import('../../../src/node/protocol/joining/invite.ts');
   const leader = await createEmbedded({ ...options, system: 'grove' });
   let members = [];
   return {

@@ -19,7 +19,7 @@ let loaded;
 async function load(build, { asPrograms }) {
   const daemon = fileOf(build, 'src/daemon/index.js');
   if (asPrograms) return import(daemon);
-  (await import(fileOf(build, 'src/heap/index.js'))).keepHeapSmall();
+  (await import(fileOf(build, 'src/support/heap/index.js'))).keepHeapSmall();
   // Imported after the limits of the heap are set, as in the daemon: loading these modules would enlarge the heap.
   return { ...(await import(daemon)), firstRunFlags: readFirstRunFlags(build) };
 }
@@ -148,7 +148,7 @@ function bulkParams(bytes) {
 
 /** The app has no command: fifteen members that start one each would measure how they share this machine's processors. */
 async function declareApp(build, node, directory) {
-  const { connectOperator, readLocalOperatorKey } = await import(fileOf(build, 'src/operator/index.js'));
+  const { connectOperator, readLocalOperatorKey } = await import(fileOf(build, 'src/node/operator/index.js'));
   const client = await connectOperator({
     address: node.endpoint.listening[0],
     fingerprint: node.endpoint.fingerprint,

@@ -4,10 +4,17 @@
  */
 import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { expandHome } from '../../files/index.ts';
-import { appLine, appOfParam, appValues, guardsOf, plainValue, withAllTried } from '../../protocol/index.ts';
-import type { Payload } from '../../protocol/types.ts';
+import {
+  appLine,
+  appOfParam,
+  appValues,
+  guardsOf,
+  plainValue,
+  withAllTried,
+} from '../../node/protocol/index.ts';
+import type { Payload } from '../../node/protocol/types.ts';
 import type { ParsedSettings } from '../../settings/index.ts';
+import { expandHome } from '../../support/files/index.ts';
 import type { PublishedAnswer } from '../answer-types.ts';
 import type { CtlIo } from '../context.ts';
 import { CtlError } from '../exit.ts';

@@ -1,8 +1,8 @@
 /** Reads the files and variables that a params file names, on the machine of the command line. */
 import { dirname, resolve } from 'node:path';
-import { expandHome, readTextFile } from '../../files/index.ts';
-import { capacityBytesMax, paramValueBytesMax, type Result } from '../../protocol/index.ts';
+import { capacityBytesMax, paramValueBytesMax, type Result } from '../../node/protocol/index.ts';
 import type { ValueSource } from '../../settings/index.ts';
+import { expandHome, readTextFile } from '../../support/files/index.ts';
 import type { CtlIo } from '../context.ts';
 import { binaryRemedy } from '../read-input.ts';
 

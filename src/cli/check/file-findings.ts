@@ -11,9 +11,9 @@ import {
   type MembersProblem,
 } from '../../deploy/apps/index.ts';
 import type { Finding } from '../../deploy/apps/rules/index.ts';
-import { allValues, groupsOf, isFingerprint, levelsProblem } from '../../protocol/index.ts';
-import type { Member, Payload } from '../../protocol/types.ts';
-import { didYouMeanInstead, editDistance } from '../../text/index.ts';
+import { allValues, groupsOf, isFingerprint, levelsProblem } from '../../node/protocol/index.ts';
+import type { Member, Payload } from '../../node/protocol/types.ts';
+import { didYouMeanInstead, editDistance } from '../../support/text/index.ts';
 import { refusal } from '../exit.ts';
 import { type FileGrove, withGroupJoined } from './file-grove.ts';
 import { type Remarks, unfollowedValues } from './unfollowed-values.ts';

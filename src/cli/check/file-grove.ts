@@ -14,8 +14,8 @@ import {
   sha256Hex,
   utf8Bytes,
   withLevels,
-} from '../../protocol/index.ts';
-import type { Member, Payload, SealedValue, Value } from '../../protocol/types.ts';
+} from '../../node/protocol/index.ts';
+import type { Member, Payload, SealedValue, Value } from '../../node/protocol/types.ts';
 import {
   type ParsedSettings,
   type PlannedRequest,

@@ -7,8 +7,8 @@ import {
   isSealed,
   payloadBytesLeaderMax,
   utf8Length,
-} from '../../protocol/index.ts';
-import type { Payload } from '../../protocol/types.ts';
+} from '../../node/protocol/index.ts';
+import type { Payload } from '../../node/protocol/types.ts';
 import { definitionsIn } from './file-grove.ts';
 
 const jinjaVariable = /\{\{[^{}]{1,200}\}\}/;

@@ -21,9 +21,15 @@ import {
   templateBytesMax,
   templateFileBytesMax,
 } from '../../deploy/apps/rules/index.ts';
-import { readTextFile } from '../../files/index.ts';
-import { plainValue, readSignedApp, type SignedApp, sourceAdvice, utf8Length } from '../../protocol/index.ts';
-import { describeProblems } from '../../text/yaml/index.ts';
+import {
+  plainValue,
+  readSignedApp,
+  type SignedApp,
+  sourceAdvice,
+  utf8Length,
+} from '../../node/protocol/index.ts';
+import { readTextFile } from '../../support/files/index.ts';
+import { describeProblems } from '../../support/text/yaml/index.ts';
 import type { CtlIo } from '../context.ts';
 import { changedSources, givenAwayIn, readLocalSources, withSignedPins } from '../files/local-sources.ts';
 import { readInput } from '../read-input.ts';

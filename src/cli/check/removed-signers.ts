@@ -1,7 +1,7 @@
 /** The apps of a params file whose signer is missing from the file's list of signers. Machines that run them go on, and new ones refuse them. */
 import { assignedDefinition, listWrittenBy } from '../../deploy/apps/index.ts';
 import type { Finding } from '../../deploy/apps/rules/index.ts';
-import { appOfParam, appValues, listsKey, type Payload, readSignedApp } from '../../protocol/index.ts';
+import { appOfParam, appValues, listsKey, type Payload, readSignedApp } from '../../node/protocol/index.ts';
 import type { CtlIo } from '../context.ts';
 
 /** `signers`: by value, for the definitions that were read without their signatures. */

@@ -1,7 +1,7 @@
 /** `check --on`: the files of one member or group, as its apps would write them. */
 import { type ResolvedApp, renderTemplate } from '../../deploy/apps/index.ts';
-import { groupsOf, type Member, type Payload, secretMark } from '../../protocol/index.ts';
-import { didYouMeanInstead, plainLabel, secretIn } from '../../text/index.ts';
+import { groupsOf, type Member, type Payload, secretMark } from '../../node/protocol/index.ts';
+import { didYouMeanInstead, plainLabel, secretIn } from '../../support/text/index.ts';
 import { usageError } from '../exit.ts';
 import { labelsOf, safe } from '../output.ts';
 import { checkGrove } from './file-findings.ts';

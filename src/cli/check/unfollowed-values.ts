@@ -4,9 +4,9 @@
  */
 import { followedBy } from '../../deploy/apps/index.ts';
 import type { AppDefinition, Finding } from '../../deploy/apps/rules/index.ts';
-import { allValues, byPlace, describePlaces, placeKey, readableValues } from '../../protocol/index.ts';
-import type { Value } from '../../protocol/types.ts';
-import { didYouMeanInstead, editDistance, nearestNames } from '../../text/index.ts';
+import { allValues, byPlace, describePlaces, placeKey, readableValues } from '../../node/protocol/index.ts';
+import type { Value } from '../../node/protocol/types.ts';
+import { didYouMeanInstead, editDistance, nearestNames } from '../../support/text/index.ts';
 import { definitionsIn, type FileGrove } from './file-grove.ts';
 
 export interface Remarks {

@@ -11,10 +11,10 @@ import {
   paramKinds,
   typedName,
   unprefixedName,
-} from '../../protocol/index.ts';
-import type { Json } from '../../protocol/types.ts';
-import { fleetStateWord } from '../../text/index.ts';
-import { describeProblems } from '../../text/yaml/index.ts';
+} from '../../node/protocol/index.ts';
+import type { Json } from '../../node/protocol/types.ts';
+import { fleetStateWord } from '../../support/text/index.ts';
+import { describeProblems } from '../../support/text/yaml/index.ts';
 import { type AcceptOptions, acceptOption } from '../accept-options.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';

@@ -7,7 +7,7 @@ import {
   isCapacity,
   payloadBytesLeaderMax,
   type RoomPart,
-} from '../../protocol/index.ts';
+} from '../../node/protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { count, safe, showTable } from '../output.ts';

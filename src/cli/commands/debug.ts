@@ -2,9 +2,9 @@
 
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { expandHome } from '../../files/index.ts';
-import { bundleEventsMax, bundleName, type EventLine, packBundle } from '../../operator/index.ts';
-import type { Json } from '../../protocol/types.ts';
+import { bundleEventsMax, bundleName, type EventLine, packBundle } from '../../node/operator/index.ts';
+import type { Json } from '../../node/protocol/types.ts';
+import { expandHome } from '../../support/files/index.ts';
 import { type CommandContext, ifAnswered } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';

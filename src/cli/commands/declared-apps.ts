@@ -11,9 +11,9 @@ import {
   shownStep,
 } from '../../deploy/apps/rules/index.ts';
 import type { AppApplied, AppPreviewed } from '../../deploy/operate/contract/app-results.ts';
-import { expandHome } from '../../files/index.ts';
-import { ctlStep, type Json } from '../../protocol/index.ts';
-import { describeProblems } from '../../text/yaml/index.ts';
+import { ctlStep, type Json } from '../../node/protocol/index.ts';
+import { expandHome } from '../../support/files/index.ts';
+import { describeProblems } from '../../support/text/yaml/index.ts';
 import { type AcceptOptions, acceptOption } from '../accept-options.ts';
 import { type CommandContext, ifAnswered } from '../context.ts';
 import { CtlError, isRefusal, usageError } from '../exit.ts';

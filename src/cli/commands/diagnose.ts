@@ -1,8 +1,8 @@
 /** `diagnose`: the output of an app's command, or what a node knows of itself, from one member or from each of a group. */
 import type { AnswerOf } from '../../daemon/methods/index.ts';
-import { OperatorError } from '../../operator/index.ts';
-import { errorExcerpt, failedRunTitle, isError, withoutRepeats } from '../../protocol/index.ts';
-import { type Named, naturalOrder } from '../../text/index.ts';
+import { OperatorError } from '../../node/operator/index.ts';
+import { errorExcerpt, failedRunTitle, isError, withoutRepeats } from '../../node/protocol/index.ts';
+import { type Named, naturalOrder } from '../../support/text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, isRefusal, refusal } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';

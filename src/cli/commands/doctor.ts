@@ -1,7 +1,7 @@
 /** `doctor`: checks the node, its disk, clock and network, and prints the operator's next steps. It changes nothing. */
 
 import { askRollout } from '../../deploy/operate/wait/await-change.ts';
-import { isService, OperatorError } from '../../operator/index.ts';
+import { isService, OperatorError } from '../../node/operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { databaseFindings, directoryFindings } from '../doctor/directory-findings.ts';
 import { bad, type Finding } from '../doctor/finding.ts';

@@ -1,5 +1,5 @@
 /** `inspect`: where the page of a node on this machine is, token included. */
-import { readInspectorUrl } from '../../operator/index.ts';
+import { readInspectorUrl } from '../../node/operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';

@@ -1,9 +1,9 @@
 /** `keys …`: lists, adds, revokes and confirms the keys of operators. */
 
 import { Option } from 'commander';
-import { findNamed, type OperatorRole, roles } from '../../operator/index.ts';
-import { normalisePeerAddress } from '../../protocol/index.ts';
-import { plainLabel } from '../../text/index.ts';
+import { findNamed, type OperatorRole, roles } from '../../node/operator/index.ts';
+import { normalisePeerAddress } from '../../node/protocol/index.ts';
+import { plainLabel } from '../../support/text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';

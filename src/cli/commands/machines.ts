@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Option } from 'commander';
-import { packageRoot } from '../../operator/index.ts';
-import type { Json } from '../../protocol/types.ts';
-import { didYouMean } from '../../text/index.ts';
+import { packageRoot } from '../../node/operator/index.ts';
+import type { Json } from '../../node/protocol/types.ts';
+import { didYouMean } from '../../support/text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';

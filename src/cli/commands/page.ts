@@ -1,8 +1,8 @@
 /** `page`: serves the page of any node that the user's key may operate, on this machine. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { InvalidArgumentError } from 'commander';
-import { processClock } from '../../files/index.ts';
-import { packageVersion } from '../../operator/index.ts';
+import { packageVersion } from '../../node/operator/index.ts';
+import { processClock } from '../../support/files/index.ts';
 import { type CommandContext, endingWithReader } from '../context.ts';
 import { usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';

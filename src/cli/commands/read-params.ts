@@ -1,8 +1,8 @@
 /** `params` and `get`, and the lookups of values that other commands share. */
 
-import { findNamed } from '../../operator/index.ts';
-import { isSealed, type Json, listedValue, type Payload, valuesOf } from '../../protocol/index.ts';
-import { plainLabel } from '../../text/index.ts';
+import { findNamed } from '../../node/operator/index.ts';
+import { isSealed, type Json, listedValue, type Payload, valuesOf } from '../../node/protocol/index.ts';
+import { plainLabel } from '../../support/text/index.ts';
 import type { ValueAnswer } from '../answer-types.ts';
 import { isOfGrove, sourceText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';

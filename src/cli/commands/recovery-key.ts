@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import { createFileDurably, expandHome, writeReason } from '../../files/index.ts';
-import { fewOf, type Recovery, refusalOf } from '../../protocol/index.ts';
-import { findByName } from '../../text/index.ts';
+import { fewOf, type Recovery, refusalOf } from '../../node/protocol/index.ts';
+import { createFileDurably, expandHome, writeReason } from '../../support/files/index.ts';
+import { findByName } from '../../support/text/index.ts';
 import type { CommandContext } from '../context.ts';
 import { isRefusal, refusedError, usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';
@@ -43,7 +43,7 @@ export async function recoveryFor(
   member: string | null,
 ): Promise<Recovery | undefined> {
   if (recoveryKey === undefined) return undefined;
-  const { signRecovery } = await import('../../protocol/index.ts');
+  const { signRecovery } = await import('../../node/protocol/index.ts');
   const signer = await readRecoveryKey(io, recoveryKey);
   const status = await request('/grove/status');
   const { next_recovery: number, recovery_key } = await request('/grove/standby/list');
@@ -57,7 +57,7 @@ export async function recoveryFor(
 
 async function readRecoveryKey(io: CommandContext['io'], file: string) {
   const { recoveryKeyFileRule, seedInRecoveryKeyFile, signerOfSeed } = await import(
-    '../../protocol/index.ts'
+    '../../node/protocol/index.ts'
   );
   const seed = seedInRecoveryKeyFile(await readInput(io, file));
   if (seed === null) throw usageError(`there is no recovery key in this file: ${recoveryKeyFileRule}`);
@@ -87,7 +87,7 @@ async function createRecoveryKey(
 ): Promise<void> {
   const { request, output, io } = context;
   const path = expandHome(file, io.env);
-  const { recoveryKeyFileText, signerOfSeed } = await import('../../protocol/index.ts');
+  const { recoveryKeyFileText, signerOfSeed } = await import('../../node/protocol/index.ts');
   // The key that the node made for a standby or a hand-over.
   const { seed: kept } = await request('/grove/recovery-key/read');
   const seed = kept ?? randomBytes(32).toString('hex');

@@ -2,8 +2,8 @@
 
 import { InvalidArgumentError, Option } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
-import { paramOfApp } from '../../protocol/index.ts';
-import { releaseDigits, releaseName, releaseTitle } from '../../text/index.ts';
+import { paramOfApp } from '../../node/protocol/index.ts';
+import { releaseDigits, releaseName, releaseTitle } from '../../support/text/index.ts';
 import { levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, usageError } from '../exit.ts';

@@ -1,8 +1,8 @@
 /** `ping`, `status`, `reload`, `audit`, `fingerprint`. */
 
 import { askRollout } from '../../deploy/operate/wait/await-change.ts';
-import { auditLinesDefault, auditLinesMax, readNodeFingerprint } from '../../operator/index.ts';
-import { spanText, untoldProblems } from '../../text/index.ts';
+import { auditLinesDefault, auditLinesMax, readNodeFingerprint } from '../../node/operator/index.ts';
+import { spanText, untoldProblems } from '../../support/text/index.ts';
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { dataDirectoryOf, ownKeyFingerprint } from '../local-files.ts';

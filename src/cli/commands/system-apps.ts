@@ -15,8 +15,15 @@ import {
   templateFileBytesMax,
 } from '../../deploy/apps/rules/index.ts';
 import type { Installation } from '../../deploy/helper/index.ts';
-import { fileReason, orElse, readBytes, readTextFile, safePath, withSafePath } from '../../files/index.ts';
-import { type Json, secretMark, sourceAdvice } from '../../protocol/index.ts';
+import { type Json, secretMark, sourceAdvice } from '../../node/protocol/index.ts';
+import {
+  fileReason,
+  orElse,
+  readBytes,
+  readTextFile,
+  safePath,
+  withSafePath,
+} from '../../support/files/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, refusal } from '../exit.ts';
 import { readInput } from '../read-input.ts';

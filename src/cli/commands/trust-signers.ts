@@ -1,5 +1,5 @@
 /** `apps trust`, with which root lists the keys whose signed apps this machine runs, and `apps signers`, which shows the lists of all members. */
-import { listsKey, signersText } from '../../protocol/index.ts';
+import { listsKey, signersText } from '../../node/protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import type { CtlCommand, Run } from '../help.ts';

@@ -2,7 +2,7 @@
 
 import { InvalidArgumentError } from 'commander';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
-import { appOfParam, ctlStep, isName } from '../../protocol/index.ts';
+import { appOfParam, ctlStep, isName } from '../../node/protocol/index.ts';
 import { showApplied } from '../apply/show-applied.ts';
 import { inTense, levelText } from '../change-lines.ts';
 import type { CommandContext } from '../context.ts';

@@ -1,7 +1,7 @@
 /** `apps upload`: sends the sources of signed definitions to the leader, for a later publish from a machine that lacks them. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { expandHome } from '../../files/index.ts';
+import { expandHome } from '../../support/files/index.ts';
 import type { CommandContext } from '../context.ts';
 import { refusal, usageError } from '../exit.ts';
 import { askAbout, nameOf, sendSource } from '../files/send-sources.ts';

@@ -1,5 +1,5 @@
 /** `version`: of this program, of the node's program, and of the grove. */
-import { OperatorError, packageVersion } from '../../operator/index.ts';
+import { OperatorError, packageVersion } from '../../node/operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import type { CtlCommand, Run } from '../help.ts';
 import { safeSentence, showFields } from '../output.ts';

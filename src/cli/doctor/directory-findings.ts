@@ -1,7 +1,7 @@
 /** What the data directory itself shows, with and without a running node: its disk, and who may read its files. */
 import { constants, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { diskOf, isGroupVolume, isLink, orElse, pidFileName } from '../../files/index.ts';
+import { diskOf, isGroupVolume, isLink, orElse, pidFileName } from '../../support/files/index.ts';
 import { accessFailure, bad, type Finding, good } from './finding.ts';
 
 /** As "What a node needs" in docs/install.md says. */

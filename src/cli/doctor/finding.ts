@@ -1,7 +1,7 @@
 /** One line of `seedling-ctl doctor`. */
 import { accessSync } from 'node:fs';
-import { errorCode } from '../../files/index.ts';
-import type { Action } from '../../protocol/index.ts';
+import type { Action } from '../../node/protocol/index.ts';
+import { errorCode } from '../../support/files/index.ts';
 export interface Finding {
   /** What was looked at: one word, stable for programs. */
   readonly check: string;

@@ -2,11 +2,11 @@
 
 import { constants } from 'node:fs';
 import type { AnswerOf } from '../../daemon/methods/index.ts';
-import { errorCode, lookUpMsMax, lookUpName } from '../../files/index.ts';
-import { packageVersion } from '../../operator/index.ts';
-import { fewOf, parseNamedAddress, problemOf } from '../../protocol/index.ts';
-import { spanText } from '../../text/index.ts';
-import { dropsLongPackets } from '../../transport/index.ts';
+import { packageVersion } from '../../node/operator/index.ts';
+import { fewOf, parseNamedAddress, problemOf } from '../../node/protocol/index.ts';
+import { dropsLongPackets } from '../../node/transport/index.ts';
+import { errorCode, lookUpMsMax, lookUpName } from '../../support/files/index.ts';
+import { spanText } from '../../support/text/index.ts';
 import type { RolloutAnswer } from '../answer-types.ts';
 import { count } from '../output.ts';
 import { accessFailure, advice, bad, type Finding, good } from './finding.ts';

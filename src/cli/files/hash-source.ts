@@ -22,8 +22,8 @@ import {
   sourceFilesMax,
   sourcePathProblem,
 } from '../../deploy/rules.ts';
-import { fileReason, hashOf, withOpenFile } from '../../files/index.ts';
-import { hasPrivateKey, keyCharactersMax, keyMarks } from '../../text/index.ts';
+import { fileReason, hashOf, withOpenFile } from '../../support/files/index.ts';
+import { hasPrivateKey, keyCharactersMax, keyMarks } from '../../support/text/index.ts';
 
 export interface HashedSource {
   readonly pin: ObjectRef;

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { isPlaceholder, topDirectories } from '../../deploy/rules.ts';
-import { isCode } from '../../files/index.ts';
+import { isCode } from '../../support/files/index.ts';
 import type { CtlIo } from '../context.ts';
 
 const gitTimeoutMs = 60_000;

@@ -16,7 +16,7 @@ import {
   type ObjectRef,
   type SourcePin,
 } from '../../deploy/rules.ts';
-import { guarded } from '../../protocol/index.ts';
+import { guarded } from '../../node/protocol/index.ts';
 import { refusal } from '../exit.ts';
 import { type Output, progressOf } from '../output.ts';
 import { listedManifest } from './file-list.ts';

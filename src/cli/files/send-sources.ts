@@ -1,7 +1,7 @@
 /** The uploads of `set`, `apply` and `apps upload`, and what these commands say of them. */
 
-import { OperatorError } from '../../operator/index.ts';
-import { sizeText } from '../../protocol/index.ts';
+import { OperatorError } from '../../node/operator/index.ts';
+import { sizeText } from '../../node/protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import { progressOf, safe, showWarnings } from '../output.ts';

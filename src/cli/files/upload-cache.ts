@@ -15,9 +15,9 @@ import {
   type ObjectRef,
   readManifest,
 } from '../../deploy/rules.ts';
-import { diskOf, hashOf, makeDirectory, orElse } from '../../files/index.ts';
-import type { Environment } from '../../operator/index.ts';
-import { isHex } from '../../protocol/index.ts';
+import type { Environment } from '../../node/operator/index.ts';
+import { isHex } from '../../node/protocol/index.ts';
+import { diskOf, hashOf, makeDirectory, orElse } from '../../support/files/index.ts';
 
 const cacheBytesMax = 2 ** 31;
 /** A node on the same disk needs the room more than the cache does. */

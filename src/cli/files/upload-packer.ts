@@ -17,7 +17,7 @@ import {
   packObject,
   sketchOf,
 } from '../../deploy/rules.ts';
-import { OperatorError } from '../../operator/index.ts';
+import { OperatorError } from '../../node/operator/index.ts';
 import { type HashedSource, readInto } from './hash-source.ts';
 import type { UploadCache } from './upload-cache.ts';
 

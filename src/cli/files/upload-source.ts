@@ -5,7 +5,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { LackingObject, PackedForm } from '../../deploy/files/ports/source-uploads.ts';
 import { blockBytes, blocksOfSource } from '../../deploy/rules.ts';
-import { OperatorError, operatorLimits, uploadPiecesMax } from '../../operator/index.ts';
+import { OperatorError, operatorLimits, uploadPiecesMax } from '../../node/operator/index.ts';
 import type { CommandContext } from '../context.ts';
 import { CtlError, exitCodes } from '../exit.ts';
 import type { HashedSource } from './hash-source.ts';

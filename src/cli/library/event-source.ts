@@ -1,5 +1,5 @@
 /** Chooses the node whose events a client reads. With `hosts` that is the leader, because only the leader has the events of trials. */
-import { type ClosableOperatorClient, OperatorError } from '../../operator/index.ts';
+import { type ClosableOperatorClient, OperatorError } from '../../node/operator/index.ts';
 import type { Dial } from './dial-target.ts';
 import { type Found, type Host, type LeaderSearch, silenceMs } from './leader-search.ts';
 

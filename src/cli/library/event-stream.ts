@@ -1,8 +1,8 @@
 /** `client.events`: a node's events as an asynchronous iterator. A connection has one subscription, so each stream dials its own. */
 import { Readable } from 'node:stream';
 import type { SubscribedEvent } from '../../daemon/methods/index.ts';
-import { followEvents } from '../../operator/index.ts';
-import type { Json } from '../../protocol/index.ts';
+import { followEvents } from '../../node/operator/index.ts';
+import type { Json } from '../../node/protocol/index.ts';
 import { type EventSource, markIn } from './event-source.ts';
 
 /** Stands for the events between two ids that the reader does not get. */

@@ -3,9 +3,9 @@
  * grove, because a former leader still answers most reads, with a member's view.
  */
 import type { AnswerOf, MethodName } from '../../daemon/methods/index.ts';
-import { pause, unlessAborted } from '../../operator/index.ts';
-import { handOverMs } from '../../protocol/index.ts';
-import { plainFingerprint } from '../../text/index.ts';
+import { pause, unlessAborted } from '../../node/operator/index.ts';
+import { handOverMs } from '../../node/protocol/index.ts';
+import { plainFingerprint } from '../../support/text/index.ts';
 import { type ClientTarget, dialOf } from './dial-target.ts';
 import { type EventSource, eventsOfLeader, eventsOfNode } from './event-source.ts';
 import { type Host, LeaderSearch } from './leader-search.ts';

@@ -5,7 +5,7 @@
  * A request must not be sent into a connection that has died unnoticed, because its caller could never learn whether the node has acted.
  * That happens when the program blocks its event loop or is suspended, so only a connection that was alive a moment ago is used.
  */
-import { type ClosableOperatorClient, OperatorError, unlessAborted } from '../../operator/index.ts';
+import { type ClosableOperatorClient, OperatorError, unlessAborted } from '../../node/operator/index.ts';
 import type { Dial } from './dial-target.ts';
 
 type Asked = Parameters<ClosableOperatorClient['request']>;

@@ -1,8 +1,8 @@
 /** The message of a deploy without `--message`: the git commit that it was made from. A later deploy looks for that commit. */
 import { realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { orElse } from '../../files/index.ts';
-import { errorText, plainValue, readSignedApp } from '../../protocol/index.ts';
+import { errorText, plainValue, readSignedApp } from '../../node/protocol/index.ts';
+import { orElse } from '../../support/files/index.ts';
 import type { CommandContext, CtlIo } from '../context.ts';
 import { listSuffix } from '../files/file-list.ts';
 import { git } from '../files/ignored-files.ts';

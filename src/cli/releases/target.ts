@@ -1,6 +1,6 @@
 /** The place of a deploy as the leader sees it. It is read from short lists, because `/grove/payload` can have megabytes. */
-import { type Assignments, Names } from '../../operator/index.ts';
-import { readSignedApp, type SignedApp, valuesOf } from '../../protocol/index.ts';
+import { type Assignments, Names } from '../../node/operator/index.ts';
+import { readSignedApp, type SignedApp, valuesOf } from '../../node/protocol/index.ts';
 import type { ValueAnswer } from '../answer-types.ts';
 import type { CommandContext } from '../context.ts';
 import { refusedError } from '../exit.ts';

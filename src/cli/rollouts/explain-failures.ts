@@ -1,14 +1,14 @@
 /** The last lines of a failed deploy, rollback or trial: what failed where, the program's own error, and the next step. */
 
 import type { SharedFailure } from '../../deploy/operate/contract/rollout-results.ts';
-import { OperatorError } from '../../operator/index.ts';
+import { OperatorError } from '../../node/operator/index.ts';
 import {
   errorExcerpt,
   meaningOf,
   reasonBytesMax,
   reasonLinesMax,
   withoutRepeats,
-} from '../../protocol/index.ts';
+} from '../../node/protocol/index.ts';
 import type { RolloutAnswer, TrialAnswer } from '../answer-types.ts';
 import { offerDiagnosis } from '../commands/diagnose.ts';
 import type { CommandContext } from '../context.ts';

@@ -7,7 +7,7 @@ import {
   shellAdviceFor,
   wordsBytesMax,
 } from '../../deploy/run/rules/order.ts';
-import { orElse } from '../../files/index.ts';
+import { orElse } from '../../support/files/index.ts';
 
 export function checkWords(command: readonly string[]): void {
   const [program = ''] = command;

@@ -1,8 +1,8 @@
 /** The requests of `run`, which outlast a lost message, a member that is off for a while, and a lost connection to the leader. */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OperatorError } from '../../operator/index.ts';
-import { runAnswerMsMax } from '../../protocol/index.ts';
+import { OperatorError } from '../../node/operator/index.ts';
+import { runAnswerMsMax } from '../../node/protocol/index.ts';
 import type { CommandContext } from '../context.ts';
 import { isRefusal } from '../exit.ts';
 

@@ -17,7 +17,14 @@ import {
 import { appendFile, open } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { fileReason, isCode, makeDirectory, orElse, removedAfter, syncDirectory } from '../../files/index.ts';
+import {
+  fileReason,
+  isCode,
+  makeDirectory,
+  orElse,
+  removedAfter,
+  syncDirectory,
+} from '../../support/files/index.ts';
 
 export interface OutputFile {
   write(bytes: Buffer): Promise<void>;

@@ -1,7 +1,7 @@
 /** Prints how a trial stands. */
 
-import { withoutRepeats } from '../../protocol/index.ts';
-import { naturalOrder } from '../../text/index.ts';
+import { withoutRepeats } from '../../node/protocol/index.ts';
+import { naturalOrder } from '../../support/text/index.ts';
 import type { TrialAnswer } from '../answer-types.ts';
 import {
   labelsOf,

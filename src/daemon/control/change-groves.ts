@@ -5,9 +5,9 @@ import { nanoid } from 'nanoid';
 import { foundingWork, joinInstead, membersBackNote, type SettledRequest } from '../../../actors/index.ts';
 import type { JoinRequest } from '../../../machines/events.ts';
 import type { LinkRecord } from '../../../machines/supervisor/supervisor-context.ts';
-import { connectedPeers, currentPayload, type GroveCommand, type Joined } from '../../operator/index.ts';
-import type { ServedNode } from '../../operator/served-node.ts';
-import type { ControlSources } from '../../problems/control-sources.ts';
+import type { ControlSources } from '../../monitoring/problems/control-sources.ts';
+import { connectedPeers, currentPayload, type GroveCommand, type Joined } from '../../node/operator/index.ts';
+import type { ServedNode } from '../../node/operator/served-node.ts';
 import {
   type Accepting,
   accepts,
@@ -16,8 +16,8 @@ import {
   invitersOf,
   printable,
   type Refused,
-} from '../../protocol/index.ts';
-import type { Change, RequestActor } from '../../protocol/types.ts';
+} from '../../node/protocol/index.ts';
+import type { Change, RequestActor } from '../../node/protocol/types.ts';
 
 export function joinGrove(
   parts: ControlSources,

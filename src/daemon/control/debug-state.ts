@@ -4,9 +4,9 @@
 import { release } from 'node:os';
 import type { GroveSystem } from '../../../actors/index.ts';
 import type { FeedBroadcaster } from '../../inspector/index.ts';
-import { type DebugReport, packageVersion } from '../../operator/index.ts';
-import type { Json } from '../../protocol/types.ts';
-import type { Endpoint } from '../../transport/index.ts';
+import { type DebugReport, packageVersion } from '../../node/operator/index.ts';
+import type { Json } from '../../node/protocol/types.ts';
+import type { Endpoint } from '../../node/transport/index.ts';
 import { systemClock } from '../system-ports.ts';
 
 interface DebugParts {

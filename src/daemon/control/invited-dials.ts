@@ -1,8 +1,8 @@
 /** Makes the leader dial a member that `grove invite --at` named, often enough to meet it while its `grove join` runs. */
 import { nanoid } from 'nanoid';
 import { type GroveSystem, noticesOf, relayStateOf } from '../../../actors/index.ts';
-import type { Clock } from '../../ports/index.ts';
-import { isListed, type RequestActor } from '../../protocol/index.ts';
+import type { Clock } from '../../node/ports/index.ts';
+import { isListed, type RequestActor } from '../../node/protocol/index.ts';
 
 const everyMs = 10_000;
 const dialsMax = 3_600_000 / everyMs;

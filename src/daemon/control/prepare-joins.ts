@@ -1,8 +1,8 @@
 /** The steps before an operator's join: the node listens where it can reach the grove, and exchanges a token for an invite. */
 
-import { type Execute, type GroveCommand, refuse, type ServedNode } from '../../operator/index.ts';
-import { errorText, type Invite } from '../../protocol/index.ts';
-import type { Refusal, RequestActor, Result } from '../../protocol/types.ts';
+import { type Execute, type GroveCommand, refuse, type ServedNode } from '../../node/operator/index.ts';
+import { errorText, type Invite } from '../../node/protocol/index.ts';
+import type { Refusal, RequestActor, Result } from '../../node/protocol/types.ts';
 import type { DefaultListening } from '../default-listening.ts';
 import { type AskingNode, askWithToken } from '../enrol-node.ts';
 

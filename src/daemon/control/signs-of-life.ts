@@ -1,9 +1,9 @@
 /** Asks members whether they still run, before a change of leaders relies on them. */
 
 import { isFollowed, noticesOf } from '../../../actors/index.ts';
-import { connectedPeers, isTrueSoon, wasHeard } from '../../operator/index.ts';
-import type { NodeView } from '../../operator/node-view.ts';
-import type { Member } from '../../protocol/types.ts';
+import { connectedPeers, isTrueSoon, wasHeard } from '../../node/operator/index.ts';
+import type { NodeView } from '../../node/operator/node-view.ts';
+import type { Member } from '../../node/protocol/types.ts';
 
 const answerWithinMs = 5_000;
 

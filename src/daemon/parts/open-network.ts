@@ -1,10 +1,16 @@
 /** Opens the node's one endpoint, and says what is missing from it. */
-import type { Problem } from '../../operator/index.ts';
-import type { NodeLog } from '../../ports/index.ts';
-import { ipv4Problems } from '../../problems/ipv4-problem.ts';
-import { parseAddress, problemOf } from '../../protocol/index.ts';
-import type { NodeStore } from '../../store/index.ts';
-import { createEndpoint, createNodeSigner, type Endpoint, loadLibsodium } from '../../transport/index.ts';
+
+import { ipv4Problems } from '../../monitoring/problems/ipv4-problem.ts';
+import type { Problem } from '../../node/operator/index.ts';
+import type { NodeLog } from '../../node/ports/index.ts';
+import { parseAddress, problemOf } from '../../node/protocol/index.ts';
+import type { NodeStore } from '../../node/store/index.ts';
+import {
+  createEndpoint,
+  createNodeSigner,
+  type Endpoint,
+  loadLibsodium,
+} from '../../node/transport/index.ts';
 import { DefaultListening } from '../default-listening.ts';
 import { readToken } from '../enrol-node.ts';
 import type { NodeOptions } from '../node-options.ts';

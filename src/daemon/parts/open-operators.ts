@@ -4,8 +4,9 @@ import { whenStoreFails } from '../../../actors/index.ts';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { DefinitionsDirectory } from '../../deploy/operate/local/definitions-directory.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
-import { ownHostname } from '../../files/index.ts';
 import type { FeedBroadcaster } from '../../inspector/index.ts';
+import { leaderClockAhead } from '../../monitoring/problems/clocks.ts';
+import { keysProblems } from '../../monitoring/problems/operator-keys.ts';
 import {
   AuthorisedKeys,
   type OperatorServer,
@@ -13,11 +14,10 @@ import {
   packageVersion,
   refuse,
   serveOperators,
-} from '../../operator/index.ts';
-import type { NodeLog } from '../../ports/index.ts';
-import { leaderClockAhead } from '../../problems/clocks.ts';
-import { keysProblems } from '../../problems/operator-keys.ts';
-import type { Endpoint } from '../../transport/index.ts';
+} from '../../node/operator/index.ts';
+import type { NodeLog } from '../../node/ports/index.ts';
+import type { Endpoint } from '../../node/transport/index.ts';
+import { ownHostname } from '../../support/files/index.ts';
 import { debugState } from '../control/debug-state.ts';
 import { suspendOutdatedCopy } from '../copy-mark.ts';
 import { methods } from '../methods/index.ts';

@@ -4,9 +4,9 @@
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { isCode } from '../../files/index.ts';
 import { checkDoor, InspectorError } from '../../inspector/index.ts';
-import { type Address, formatAddress, parseAddress } from '../../protocol/index.ts';
+import { type Address, formatAddress, parseAddress } from '../../node/protocol/index.ts';
+import { isCode } from '../../support/files/index.ts';
 import type { Configuration } from './configuration.ts';
 
 interface Listener {

@@ -7,9 +7,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
-import { expandHome, readTextFile, safePath } from '../../files/index.ts';
-import { defaultDataDirectory, type Environment, ownWords, packageVersion } from '../../operator/index.ts';
-import { assert, errorText, type Json, printable } from '../../protocol/index.ts';
+import {
+  defaultDataDirectory,
+  type Environment,
+  ownWords,
+  packageVersion,
+} from '../../node/operator/index.ts';
+import { assert, errorText, type Json, printable } from '../../node/protocol/index.ts';
+import { expandHome, readTextFile, safePath } from '../../support/files/index.ts';
 import {
   columnsDefault,
   didYouMean,
@@ -18,8 +23,8 @@ import {
   showsValue,
   withoutEmptyFields,
   withoutSurplusWords,
-} from '../../text/index.ts';
-import { describeProblems, type FileProblem, YamlFile, YamlValues } from '../../text/yaml/index.ts';
+} from '../../support/text/index.ts';
+import { describeProblems, type FileProblem, YamlFile, YamlValues } from '../../support/text/yaml/index.ts';
 import type { InspectorSettings } from '../node-inspector.ts';
 import { inspectDefault, metricsDefault } from '../node-inspector.ts';
 import {

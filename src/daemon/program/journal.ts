@@ -1,6 +1,6 @@
 /** Lines for systemd's journal: readable text behind a priority, as `sd-daemon(3)` describes. */
 import { fstatSync } from 'node:fs';
-import { printable } from '../../protocol/index.ts';
+import { printable } from '../../node/protocol/index.ts';
 
 /** Below the journal's 48 KiB, also with three bytes a character: it would split a longer line, and the rest would lose its priority. */
 const lineCharactersMax = 12_000;

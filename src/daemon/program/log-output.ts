@@ -5,8 +5,8 @@
  */
 import { constants, openSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
-import { isCode, orElse } from '../../files/index.ts';
-import { formatTimestamp } from '../../protocol/index.ts';
+import { formatTimestamp } from '../../node/protocol/index.ts';
+import { isCode, orElse } from '../../support/files/index.ts';
 import { systemClock } from '../system-ports.ts';
 
 /** Text that waits for a reader whose pipe is full. */

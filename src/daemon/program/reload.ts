@@ -1,9 +1,9 @@
 /** Reads the configuration of a running node again: applies what can change, and names what only a restart changes. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { type MethodOutcome, refuse } from '../../operator/index.ts';
-import type { NodeLog } from '../../ports/index.ts';
-import type { Json, Refusal, Result } from '../../protocol/types.ts';
+import { type MethodOutcome, refuse } from '../../node/operator/index.ts';
+import type { NodeLog } from '../../node/ports/index.ts';
+import type { Json, Refusal, Result } from '../../node/protocol/types.ts';
 import type { ResultOf } from '../methods/index.ts';
 import type { ReloadableNode } from '../node-options.ts';
 import { settingRows, valueIn } from '../settings-table.ts';

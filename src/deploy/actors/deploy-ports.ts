@@ -1,6 +1,6 @@
 /** Everything outside the actors of a node that deploys. */
 import type { GrovePorts } from '../../../actors/grove-ports.ts';
-import type { SecretBox } from '../../ports/index.ts';
+import type { SecretBox } from '../../node/ports/index.ts';
 import type { Compressor } from '../files/rules/packed-object.ts';
 import type {
   AppActions,

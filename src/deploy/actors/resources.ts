@@ -3,7 +3,7 @@
 import type { CallbackActorLogic, EventObject, NonReducibleUnknown } from 'xstate';
 import type { BareResources, NodeResources } from '../../../actors/node-resources.ts';
 import { actorOfEachNode } from '../../../actors/per-node.ts';
-import { assert } from '../../protocol/index.ts';
+import { assert } from '../../node/protocol/index.ts';
 import type { AppResources } from '../apps/actors/app-resources.ts';
 import type { EarlierSources } from '../files/actors/earlier-sources.ts';
 import type { FetchTurns } from '../files/actors/fetch-turns.ts';

@@ -6,7 +6,7 @@
  */
 import type { Duplex } from 'node:stream';
 import * as z from 'zod';
-import { isHex, jsonValuesMax, parseStrictJson } from '../../protocol/index.ts';
+import { isHex, jsonValuesMax, parseStrictJson } from '../../node/protocol/index.ts';
 import { appValuesBytesMax } from '../apps/rules/index.ts';
 import { manifestBytesMax } from '../files/rules/manifest.ts';
 import type { ReadObject, RunningTask } from '../ports.ts';

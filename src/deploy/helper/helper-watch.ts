@@ -5,7 +5,7 @@
  * watch therefore pings: with the first call, while calls are open, and for as long as the helper is in doubt. An idle node sends
  * nothing, so that its helper can end.
  */
-import type { Clock, HelperState } from '../../ports/index.ts';
+import type { Clock, HelperState } from '../../node/ports/index.ts';
 
 export interface HelperWatchParts {
   readonly clock: Pick<Clock, 'setTimeout' | 'clearTimeout'>;

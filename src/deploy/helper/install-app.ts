@@ -14,6 +14,7 @@ import {
   statSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import { listsKey, parseAppSigners, type SignerList, signedAppNamespace } from '../../node/protocol/index.ts';
 import {
   fileReason,
   hashOf,
@@ -23,8 +24,7 @@ import {
   replaceFileDurably,
   syncDirectory,
   withSafePath,
-} from '../../files/index.ts';
-import { listsKey, parseAppSigners, type SignerList, signedAppNamespace } from '../../protocol/index.ts';
+} from '../../support/files/index.ts';
 import {
   appSignersBytesMax,
   type Environment,

@@ -1,8 +1,8 @@
 /** Reads the definitions of system apps from the directory into which root installs them. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileReason, isCode, readTextFile } from '../../files/index.ts';
-import { describeProblems } from '../../text/yaml/index.ts';
+import { fileReason, isCode, readTextFile } from '../../support/files/index.ts';
+import { describeProblems } from '../../support/text/yaml/index.ts';
 import {
   anchorTemplates,
   type DefinitionFile,

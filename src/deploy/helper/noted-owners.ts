@@ -8,7 +8,7 @@
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileReason, orElse, replaceFileDurably } from '../../files/index.ts';
+import { fileReason, orElse, replaceFileDurably } from '../../support/files/index.ts';
 import type { AppDefinition } from '../apps/rules/app-types.ts';
 
 export interface NotedOwner {

@@ -9,8 +9,8 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { groupName, isRoot } from '../../files/index.ts';
-import { errorText } from '../../protocol/index.ts';
+import { errorText } from '../../node/protocol/index.ts';
+import { groupName, isRoot } from '../../support/files/index.ts';
 import {
   awaitFileAnswer,
   type Failed,

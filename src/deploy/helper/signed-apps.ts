@@ -9,15 +9,21 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
+  paramOfApp,
+  printable,
+  type Result,
+  readSignedApp,
+  type SignedApp,
+} from '../../node/protocol/index.ts';
+import {
   fileReason,
   isCode,
   isDiskFull,
   readTextFile,
   replaceFileDurably,
   syncDirectory,
-} from '../../files/index.ts';
-import { paramOfApp, printable, type Result, readSignedApp, type SignedApp } from '../../protocol/index.ts';
-import { describeProblems } from '../../text/yaml/index.ts';
+} from '../../support/files/index.ts';
+import { describeProblems } from '../../support/text/yaml/index.ts';
 import {
   appDefinitionSchema,
   appSignersPath,

@@ -3,8 +3,8 @@
  * helper's unit would take every variable that is meant for the node, whoever can write the file.
  */
 import { existsSync } from 'node:fs';
-import { readTextFile } from '../../files/index.ts';
-import { errorText } from '../../protocol/index.ts';
+import { errorText } from '../../node/protocol/index.ts';
+import { readTextFile } from '../../support/files/index.ts';
 import { type Environment, proxyVariables } from '../apps/index.ts';
 import { ownUsers } from './accounts.ts';
 import { pathProblem } from './trusted-paths.ts';

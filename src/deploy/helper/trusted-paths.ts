@@ -5,7 +5,7 @@
 
 import { lstatSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
-import { fileReason, groupNamed } from '../../files/index.ts';
+import { fileReason, groupNamed } from '../../support/files/index.ts';
 import { pathsOf, pathsOfCommand, sharesAmong, withoutLinks } from '../apps/index.ts';
 import type { AppDefinition, AppRender } from '../apps/rules/app-types.ts';
 import {

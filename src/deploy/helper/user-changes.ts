@@ -8,10 +8,10 @@ import { chmodSync, chownSync, mkdirSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { fileReason, userName } from '../../files/index.ts';
-import { helperThreadFlag } from '../../heap/index.ts';
-import type { Clock } from '../../ports/index.ts';
-import { assert } from '../../protocol/index.ts';
+import type { Clock } from '../../node/ports/index.ts';
+import { assert } from '../../node/protocol/index.ts';
+import { fileReason, userName } from '../../support/files/index.ts';
+import { helperThreadFlag } from '../../support/heap/index.ts';
 import {
   createHookRunner,
   type Environment,

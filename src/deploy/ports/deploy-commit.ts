@@ -1,5 +1,5 @@
 /** What deploying writes in the transaction of a version. */
-import type { PayloadCommit } from '../../ports/store.ts';
+import type { PayloadCommit } from '../../node/ports/store.ts';
 import type { ReleaseLogStep } from '../releases/ports/release-store.ts';
 import type { StoredScope } from './deploy-store.ts';
 

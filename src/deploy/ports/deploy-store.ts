@@ -1,6 +1,6 @@
 /** The store of a node that deploys. */
-import type { GroveStore, VersionHead } from '../../ports/index.ts';
-import type { VersionScope } from '../../protocol/index.ts';
+import type { GroveStore, VersionHead } from '../../node/ports/index.ts';
+import type { VersionScope } from '../../node/protocol/index.ts';
 import type { AppStore } from '../apps/ports/app-store.ts';
 import type { ReleaseStore } from '../releases/ports/release-store.ts';
 

@@ -1,7 +1,7 @@
 /** All that deploying gives the node's store: its tables, and the apps in the node's recovery file. */
-import type { NodeStore, OpenDatabase, StoreExtension } from '../../store/node-store.ts';
-import { type OpenStoreOptions, openStore } from '../../store/open-store.ts';
-import { reads } from '../../store/write-needs.ts';
+import type { NodeStore, OpenDatabase, StoreExtension } from '../../node/store/node-store.ts';
+import { type OpenStoreOptions, openStore } from '../../node/store/open-store.ts';
+import { reads } from '../../node/store/write-needs.ts';
 import { lostAppsNote } from '../apps/ports/recorded-app.ts';
 import { retriesWriter } from '../apps/store/app-safety.ts';
 import { appsTable } from '../apps/store/apps.ts';

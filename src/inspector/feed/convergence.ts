@@ -5,7 +5,7 @@
  * first hello does not say since when the peer has had it. Those times would measure the announcement, so they are left out.
  */
 import type { InspectionEvent } from 'xstate';
-import type { Clock } from '../../ports/index.ts';
+import type { Clock } from '../../node/ports/index.ts';
 import { convergencePublishesMax, type Publish, type ReachedMark } from '../contract.ts';
 import { type InspectedActor, machineOf, type ShownSnapshot } from './actors.ts';
 

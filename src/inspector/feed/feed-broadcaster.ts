@@ -5,8 +5,8 @@
 
 import type { InspectionEvent } from 'xstate';
 import { withSender } from '../../../machines/index.ts';
-import type { OperatorRole } from '../../operator/index.ts';
-import type { Clock, EventDelivery } from '../../ports/index.ts';
+import type { OperatorRole } from '../../node/operator/index.ts';
+import type { Clock, EventDelivery } from '../../node/ports/index.ts';
 import {
   type ActorContext,
   type ActorRecord,

@@ -3,7 +3,7 @@
  * until it has read. Then it is told how many records were dropped and receives the current state.
  */
 
-import type { EventDelivery } from '../../ports/index.ts';
+import type { EventDelivery } from '../../node/ports/index.ts';
 import {
   type ActorContext,
   contractVersion,

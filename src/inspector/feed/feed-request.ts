@@ -1,7 +1,7 @@
 /** Reads and checks the requests that a page sends over its feed. */
 import * as z from 'zod';
-import type { Clock } from '../../ports/index.ts';
-import { parseStrictJson } from '../../protocol/index.ts';
+import type { Clock } from '../../node/ports/index.ts';
+import { parseStrictJson } from '../../node/protocol/index.ts';
 import { type FeedRequest, feedCloseCodes, watchedActorsMax } from '../contract.ts';
 import { feedRequestsPerSecondMax } from '../limits.ts';
 import type { FeedSocket } from './feed-page.ts';

@@ -1,5 +1,5 @@
 /** The failures in the node's event log. They are all that is known of the time before the node recorded its actors. */
-import type { Json } from '../../protocol/types.ts';
+import type { Json } from '../../node/protocol/types.ts';
 
 const failureTypes: ReadonlySet<string> = new Set([
   'AppProbationFailed',

@@ -1,7 +1,7 @@
 /** Connects a browser's WebSocket to a feed of a node in another process. The node's frames pass unchanged. */
 import type { WebSocket } from 'ws';
-import { type LineStream, operatorLimits } from '../../operator/index.ts';
-import type { Clock } from '../../ports/index.ts';
+import { type LineStream, operatorLimits } from '../../node/operator/index.ts';
+import type { Clock } from '../../node/ports/index.ts';
 import { feedCloseCodes } from '../contract.ts';
 import { waitingBytesMax } from '../limits.ts';
 import type { RemoteNode } from '../subject.ts';

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
-import type { Clock } from '../../ports/index.ts';
+import type { Clock } from '../../node/ports/index.ts';
 import type { Access, Session } from '../access.ts';
 import { feedCloseCodes } from '../contract.ts';
 import { compressedBytesMin, feedRequestBytesMax, feedsMax, heartbeatMs, toolsMax } from '../limits.ts';

@@ -1,6 +1,6 @@
 /** A transition that was taken, by its place in the definition: state, event, and which candidate of that event. */
 
-import { memoized } from '../../protocol/index.ts';
+import { memoized } from '../../node/protocol/index.ts';
 import type { TransitionTaken } from '../contract.ts';
 
 /** What is read of XState's transition definitions. */

@@ -1,6 +1,6 @@
 /** The difference between two answers to a query. `web/data/apply-patch.ts` is the other half. */
 
-import { isObject, type JsonObject } from '../../protocol/index.ts';
+import { isObject, type JsonObject } from '../../node/protocol/index.ts';
 import type { Json, Patch } from '../contract.ts';
 
 /** Null when the two are equal. */

@@ -1,7 +1,7 @@
 /** A member of the rollout as the page shows and counts it. */
 
 import type { MemberStatus } from '../../deploy/operate/contract/rollout-results.ts';
-import { countEach } from '../../protocol/index.ts';
+import { countEach } from '../../node/protocol/index.ts';
 import type { CategoryCounts, MemberRow, StatusCategory } from '../contract.ts';
 
 export function categoryOf(member: MemberStatus): StatusCategory {

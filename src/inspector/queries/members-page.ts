@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import type { DeployNode } from '../../deploy/method.ts';
 import type { MemberStatus, Rollout } from '../../deploy/operate/contract/rollout-results.ts';
-import { countEach } from '../../protocol/index.ts';
-import { foldForSearch, naturalOrder } from '../../text/index.ts';
+import { countEach } from '../../node/protocol/index.ts';
+import { foldForSearch, naturalOrder } from '../../support/text/index.ts';
 import {
   categoryWords,
   findCharactersMax,

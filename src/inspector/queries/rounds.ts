@@ -2,7 +2,7 @@
  * Reads the queries of all open pages in rounds, each query once however many pages show it. A verdict on a member changes with
  * time and with reports that cause no event, so rounds go on while nothing happens. The pause between them grows with their cost.
  */
-import type { Clock } from '../../ports/index.ts';
+import type { Clock } from '../../node/ports/index.ts';
 import { beatMs, routineEventTypes } from '../contract.ts';
 import {
   busyMs,

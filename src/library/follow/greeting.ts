@@ -1,7 +1,7 @@
 /** The first line of a connection to a follow socket. */
 import * as z from 'zod';
-import { isName, nameRule, typedName } from '../../protocol/index.ts';
-import type { Result } from '../../protocol/types.ts';
+import { isName, nameRule, typedName } from '../../node/protocol/index.ts';
+import type { Result } from '../../node/protocol/types.ts';
 import { timeoutMsMax } from '../config-arguments.ts';
 import type { Line } from './json-lines.ts';
 

@@ -3,15 +3,15 @@
  * signature is verified again over bytes made anew from what the node holds: nothing the node remembers of its own
  * verification is believed.
  */
-import { createVerifier } from '../../keys/index.ts';
+import { createVerifier } from '../../node/keys/index.ts';
 import {
   canonicalBytes,
   memoized,
   signatureDomains,
   signedBytes,
   verifyTerms,
-} from '../../protocol/index.ts';
-import type { Payload } from '../../protocol/types.ts';
+} from '../../node/protocol/index.ts';
+import type { Payload } from '../../node/protocol/types.ts';
 import type { Check, World } from '../world/world.ts';
 
 const verify = createVerifier();

@@ -5,7 +5,7 @@
  */
 
 import type { AppRow, MappingRow } from '../../deploy/ports.ts';
-import { rejoinRouteNote } from '../../ports/index.ts';
+import { rejoinRouteNote } from '../../node/ports/index.ts';
 import { isWrongValue } from '../plan/app-instructions.ts';
 import { serviceApp } from '../plan/service-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

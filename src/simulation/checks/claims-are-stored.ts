@@ -2,7 +2,7 @@
  * Checks that a hello claims only payloads on the sender's disk, and that a leader stores a payload before it first sends
  * it. At the end of a run each process and its disk hold the same payload.
  */
-import type { GroveMessage } from '../../protocol/types.ts';
+import type { GroveMessage } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';

@@ -2,7 +2,7 @@
  * Checks that a token lets no machine in once it has ended, nor more machines than it was made for. The check keeps its own book,
  * by the world's true time, and reads nothing of what the leader stored about the token.
  */
-import { memoized } from '../../protocol/index.ts';
+import { memoized } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 

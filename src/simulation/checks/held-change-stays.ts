@@ -1,6 +1,6 @@
 /** Checks that a change which a member held stays in force, or is named on the leader within a minute of a link. */
-import { isSealed, type UndoneChanges } from '../../protocol/index.ts';
-import type { Payload, Place, VersionId } from '../../protocol/types.ts';
+import { isSealed, type UndoneChanges } from '../../node/protocol/index.ts';
+import type { Payload, Place, VersionId } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { addPublished, branch, buildsOn, isRecovery, type Published } from './published-versions.ts';

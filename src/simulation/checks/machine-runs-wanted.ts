@@ -4,7 +4,7 @@
  * that has ever been up to date serves, if only with its last good state.
  */
 import { verdictsOf } from '../../deploy/rollouts/actors/member-verdicts.ts';
-import { paramOfApp } from '../../protocol/index.ts';
+import { paramOfApp } from '../../node/protocol/index.ts';
 import type { ModelledMachine, ShopProcess } from '../world/modelled-machine.ts';
 import { shopApp, shopVariantOf } from '../world/shop-app.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

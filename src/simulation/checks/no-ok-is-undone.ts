@@ -5,7 +5,7 @@
  * over, withdrew a grant or recovered the grove, a stolen key signed, or a signer's disk was later restored or lost. A hand-over, a power
  * cut and the revocation of a plain member excuse nothing.
  */
-import type { Payload } from '../../protocol/types.ts';
+import type { Payload } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';

@@ -2,7 +2,7 @@
  * Which of two payloads is newer, written down a second time from the rules: a mistake in the program's own order must not
  * hide itself from the checks.
  */
-import type { VersionId } from '../../protocol/types.ts';
+import type { VersionId } from '../../node/protocol/types.ts';
 
 // As sort keys: where they first differ, the greater one is newer. Fingerprints count the other way round.
 const smallerFirst = (hex: string) =>

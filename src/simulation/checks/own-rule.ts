@@ -2,7 +2,7 @@
  * Shows a user's function each node's values, and notes what it throws. The world gives up after a number of violations, so this rule's violations are
  * stored separately: a user's rule that fails must not change the run.
  */
-import { errorText } from '../../protocol/index.ts';
+import { errorText } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import { rounded } from '../world/spread.ts';
 import { versionInTrace } from '../world/trace.ts';

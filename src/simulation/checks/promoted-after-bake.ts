@@ -3,7 +3,7 @@
  * without a failed command or health check and without a restart. It looks at the commands on the machines, never at reports. A
  * person's promotion in a plan is a forced one, and is not judged.
  */
-import type { Payload, Trial, Value } from '../../protocol/types.ts';
+import type { Payload, Trial, Value } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 import { isPromotedByHand, trialBookOf, watchSigned } from './trial-book.ts';

@@ -3,7 +3,7 @@
  * and it has a report of each member that was made after the bake time, which a restart of the leader begins anew, while the member's apps ran with the tried values. Times are
  * those of the world, not of a node.
  */
-import type { Trial } from '../../protocol/types.ts';
+import type { Trial } from '../../node/protocol/types.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { Process, SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';

@@ -1,5 +1,5 @@
 /** Records what the nodes cannot know: which payload each one was built on. */
-import { type Payload, payloadView, type VersionId } from '../../protocol/index.ts';
+import { type Payload, payloadView, type VersionId } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 
 export interface Published {

@@ -2,7 +2,7 @@
  * Checks that no node forwards a forged report, and that the leader never replaces a member's report by an older one.
  * Once faults are over, the leader has the newest report of every running member.
  */
-import { type Report, reportText } from '../../protocol/index.ts';
+import { type Report, reportText } from '../../node/protocol/index.ts';
 import { knownReports } from '../world/known-reports.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';

@@ -1,5 +1,5 @@
 /** A node that applied a payload which removes a member has no link to it any more, within one round. */
-import { isListed } from '../../protocol/index.ts';
+import { isListed } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 

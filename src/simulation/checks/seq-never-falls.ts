@@ -2,7 +2,7 @@
  * Checks that a node never returns to an older payload, in memory or on disk, except once after each restored
  * backup. The order comes from the written rules, not from the node's code: the term first, then the number.
  */
-import type { VersionId } from '../../protocol/types.ts';
+import type { VersionId } from '../../node/protocol/types.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check } from '../world/world.ts';
 import { isNewerByTheRules } from './order-of-the-rules.ts';

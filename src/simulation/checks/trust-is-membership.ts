@@ -1,6 +1,6 @@
 /** A node trusts, for gossip, exactly the members of the payload in force. */
 import type { SupervisorContext as Context } from '../../../machines/supervisor/supervisor-context.ts';
-import { memoized } from '../../protocol/index.ts';
+import { memoized } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { Check, World } from '../world/world.ts';
 

@@ -2,8 +2,8 @@
  * The values of a member, derived from the written rules alone. The checks do not use the product's function, because a mistake in it
  * would then be on both sides.
  */
-import { isSealed, memoized, openValue, payloadView } from '../../protocol/index.ts';
-import type { Payload, Place, Value, VersionId } from '../../protocol/types.ts';
+import { isSealed, memoized, openValue, payloadView } from '../../node/protocol/index.ts';
+import type { Payload, Place, Value, VersionId } from '../../node/protocol/types.ts';
 import { SimulatedSecrets } from '../world/simulated-hooks.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 

@@ -3,7 +3,13 @@
  * every app runs with them.
  */
 
-import { allReturnedReaders, isSealed, type Param, type Payload, type Value } from '../../protocol/index.ts';
+import {
+  allReturnedReaders,
+  isSealed,
+  type Param,
+  type Payload,
+  type Value,
+} from '../../node/protocol/index.ts';
 import { isWrongValue } from '../plan/app-instructions.ts';
 import { serviceApp } from '../plan/service-instructions.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

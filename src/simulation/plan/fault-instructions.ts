@@ -1,6 +1,6 @@
 /** Actions of a plan that trouble the processes, the disks, the clocks and the network. */
 import * as z from 'zod';
-import { recoveryStateOf } from '../../store/index.ts';
+import { recoveryStateOf } from '../../node/store/index.ts';
 import { oneWay, partition } from '../world/conditions.ts';
 import { storeDamages } from '../world/damaged-store.ts';
 import { crashPoints } from '../world/simulated-disk.ts';

@@ -6,7 +6,7 @@ import {
   nextRecovery,
   type SuccessionChange,
   signRecovery,
-} from '../../protocol/index.ts';
+} from '../../node/protocol/index.ts';
 import { expectReports } from '../checks/reports-come-in-time.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';

@@ -1,7 +1,7 @@
 /** Actions of a plan around a lost hub, or a lost or stolen leader: a new grove, joining it, and what a thief signs. */
 import * as z from 'zod';
 import { foundingWork, type GroveSystem, joinInstead } from '../../../actors/index.ts';
-import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../protocol/index.ts';
+import { atOnce, formatTimestamp, paramRows, payloadView, signPayload } from '../../node/protocol/index.ts';
 import { pinOf, type SimulatedNode } from '../world/simulated-node.ts';
 import type { World } from '../world/world.ts';
 import { type Fields, node, ofNode } from './step-kind.ts';

@@ -1,7 +1,7 @@
 /** Carries out the actions of a plan that concern enrolment tokens. */
 
 import * as z from 'zod';
-import { decodeEnrolmentToken, formatTimestamp, hashOfSecret } from '../../protocol/index.ts';
+import { decodeEnrolmentToken, formatTimestamp, hashOfSecret } from '../../node/protocol/index.ts';
 import { endOf, noteAdmission, tokensOf } from '../checks/ended-tokens-stay-ended.ts';
 import { worldBeganAt } from '../world/node-clock.ts';
 import type { SimulatedNode } from '../world/simulated-node.ts';

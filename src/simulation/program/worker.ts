@@ -1,6 +1,6 @@
 /** A worker thread that plays simulation runs, one at a time. */
 import { parentPort } from 'node:worker_threads';
-import { isError } from '../../protocol/index.ts';
+import { isError } from '../../node/protocol/index.ts';
 import type { Job, JobAnswer } from './job.ts';
 import { runJob } from './run-job.ts';
 

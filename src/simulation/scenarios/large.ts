@@ -1,5 +1,5 @@
 /** Groves of the size that the product is built for. */
-import type { Place } from '../../protocol/types.ts';
+import type { Place } from '../../node/protocol/types.ts';
 import type { Action, Instruction } from '../plan/index.ts';
 import { type FleetChange, sharedSettings, siteSettings } from '../reference-fleet.ts';
 import { SignatureVerdicts, simulatedSigner } from '../world/keys.ts';

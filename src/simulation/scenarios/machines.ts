@@ -1,5 +1,5 @@
 /** A scenario in which a service on a modelled machine is changed in every way, and the machine fails meanwhile. */
-import { paramOfApp } from '../../protocol/index.ts';
+import { paramOfApp } from '../../node/protocol/index.ts';
 import type { Action, Instruction } from '../plan/index.ts';
 import { shopKey } from '../plan/machine-instructions.ts';
 import type { SeededRandom } from '../world/seeded-random.ts';

@@ -1,5 +1,5 @@
 /** Scenarios in which the apps of a machine have an order. */
-import { paramOfApp } from '../../protocol/index.ts';
+import { paramOfApp } from '../../node/protocol/index.ts';
 import { orderedSignedApps, signedValue } from '../world/simulated-signers.ts';
 import type { Scenario } from './scenario.ts';
 import { at, everybody, second } from './steps.ts';

@@ -6,7 +6,7 @@
  */
 
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
-import type { PayloadCommit, PeerRow, ReportRow, StoredEvent } from '../../ports/index.ts';
+import type { PayloadCommit, PeerRow, ReportRow, StoredEvent } from '../../node/ports/index.ts';
 
 const waitingWritesMax = 256;
 

@@ -1,5 +1,5 @@
 /** The conditions of the simulated network: latency, loss, bandwidth, and which nodes cannot reach each other. */
-import { assert } from '../../protocol/index.ts';
+import { assert } from '../../node/protocol/index.ts';
 import type { SeededRandom } from './seeded-random.ts';
 
 export interface NetworkConditions {

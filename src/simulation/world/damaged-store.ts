@@ -1,8 +1,14 @@
 /** The fault "the store is damaged": what is left of a member's database, healed as the daemon does at its start. */
 
 import { type DeployNodeStore, deployStoreExtension } from '../../deploy/store/index.ts';
-import { formatTimestamp } from '../../protocol/index.ts';
-import { heal, isHealable, type PayloadCells, recoveryStateOf, withoutTable } from '../../store/index.ts';
+import { formatTimestamp } from '../../node/protocol/index.ts';
+import {
+  heal,
+  isHealable,
+  type PayloadCells,
+  recoveryStateOf,
+  withoutTable,
+} from '../../node/store/index.ts';
 
 /** `gone`: nothing is left. `fell-back`: the database is the node's last backup, as after a lost log. Any other word names a table that is lost. */
 export const storeDamages = [

@@ -3,9 +3,9 @@
  * for each node.
  */
 import { createHash, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
-import { createNodeSigner, createVerifier } from '../../keys/index.ts';
-import type { Signer } from '../../ports/index.ts';
-import { fingerprintOfKey, signatureDomains } from '../../protocol/index.ts';
+import { createNodeSigner, createVerifier } from '../../node/keys/index.ts';
+import type { Signer } from '../../node/ports/index.ts';
+import { fingerprintOfKey, signatureDomains } from '../../node/protocol/index.ts';
 
 /** DER of a PKCS#8 Ed25519 key, up to the 32 bytes of its seed (RFC 8410). */
 const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex');

@@ -1,6 +1,6 @@
 /** What a node's process knows of the reports of members. */
 import { relayStateOf } from '../../../actors/index.ts';
-import { ByFingerprint, type RelayState } from '../../protocol/index.ts';
+import { ByFingerprint, type RelayState } from '../../node/protocol/index.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
 type Known = RelayState['known'];

@@ -1,7 +1,7 @@
 /** Faults of one node that need no knowledge of its code: an actor throws, or a call of the store fails, at a chosen step. */
 import type { AnyActorLogic, AnyActorRef } from 'xstate';
 import { handledEvent } from '../../../actors/index.ts';
-import { StoreError } from '../../store/index.ts';
+import { StoreError } from '../../node/store/index.ts';
 
 type Actor = AnyActorRef & { logic: AnyActorLogic };
 

@@ -2,7 +2,7 @@
  * The commands that apps run on a node's machine. A running command survives the death of the node's process, as a
  * real one does, until it ends or somebody stops it.
  */
-import type { Clock } from '../../ports/index.ts';
+import type { Clock } from '../../node/ports/index.ts';
 
 export type Timers = Pick<Clock, 'setTimeout' | 'clearTimeout'>;
 

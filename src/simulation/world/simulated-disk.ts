@@ -5,8 +5,8 @@
 
 import type { DeployStore } from '../../deploy/ports.ts';
 import type { DeployNodeStore } from '../../deploy/store/index.ts';
-import type { PayloadCommit } from '../../ports/index.ts';
-import { StoreError } from '../../store/index.ts';
+import type { PayloadCommit } from '../../node/ports/index.ts';
+import { StoreError } from '../../node/store/index.ts';
 import type { ChangePoint } from './simulated-hooks.ts';
 import type { UnflushedWrites } from './unflushed-writes.ts';
 

@@ -21,8 +21,8 @@ import type {
   UnitRequest,
   UnitRunState,
 } from '../../deploy/ports.ts';
-import type { SecretBox, SecretFailure, SecretPlace } from '../../ports/index.ts';
-import type { Result } from '../../protocol/types.ts';
+import type { SecretBox, SecretFailure, SecretPlace } from '../../node/ports/index.ts';
+import type { Result } from '../../node/protocol/types.ts';
 import type { ModelledMachine } from './modelled-machine.ts';
 import { type ParamValues, Programs, type Timers } from './programs.ts';
 import { simulatedCopies } from './simulated-copies.ts';

@@ -3,7 +3,7 @@
  * sent.
  */
 
-import type { VersionId } from '../../protocol/types.ts';
+import type { VersionId } from '../../node/protocol/types.ts';
 
 /** One payload on its way. */
 export interface Spread {

@@ -1,5 +1,5 @@
 /** Counts the lines and bytes that each node of a simulated network sends and receives. */
-import type { Json, ReportsMessage } from '../../protocol/types.ts';
+import type { Json, ReportsMessage } from '../../node/protocol/types.ts';
 import type { WholeMessage } from './shared-payloads.ts';
 
 /** Sent by all nodes together. */

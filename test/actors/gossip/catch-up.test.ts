@@ -1,6 +1,6 @@
 /** What a member that was off is sent when it is back; everything real but network and clock. */
 import { expect, it, onTestFinished } from 'vitest';
-import { historyVersionsMax } from '../../../src/protocol/limits.ts';
+import { historyVersionsMax } from '../../../src/node/protocol/limits.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 
 /** Returns the bytes of each payload line that the member gets after it missed so many changes. Both nodes restart meanwhile. */

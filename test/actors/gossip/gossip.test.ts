@@ -1,8 +1,8 @@
 /** How payloads spread among whole nodes, some of them played by the test; everything real but network and clock. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { DeployStore } from '../../../src/deploy/ports.ts';
-import { diffCanonical, digestPayload, encodePatchLine } from '../../../src/protocol/index.ts';
-import { StoreError } from '../../../src/store/store-error.ts';
+import { diffCanonical, digestPayload, encodePatchLine } from '../../../src/node/protocol/index.ts';
+import { StoreError } from '../../../src/node/store/store-error.ts';
 import { forged, HandMadePeer } from '../hand-made-peer.ts';
 import { lookAtCommits, rollout, signerOf, TestGrove, type TestNode } from '../test-grove.ts';
 

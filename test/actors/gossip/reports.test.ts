@@ -1,7 +1,7 @@
 /** Reports of members on their way to the leader, between whole nodes. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { DeployStore } from '../../../src/deploy/ports.ts';
-import { StoreError } from '../../../src/store/store-error.ts';
+import { StoreError } from '../../../src/node/store/store-error.ts';
 import { appOf, create, map } from '../../deploy/apps/actors/app-fixture.ts';
 import { lookAtCommits, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 

@@ -1,7 +1,7 @@
 /** Which received reports a node accepts, and the content of its own report. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { encodeMessage, parseMessage, signReport } from '../../../src/protocol/index.ts';
-import type { Report } from '../../../src/protocol/types.ts';
+import { encodeMessage, parseMessage, signReport } from '../../../src/node/protocol/index.ts';
+import type { Report } from '../../../src/node/protocol/types.ts';
 import { appOf, create, map } from '../../deploy/apps/actors/app-fixture.ts';
 import { rollout, TestGrove, type TestNode } from '../test-grove.ts';
 

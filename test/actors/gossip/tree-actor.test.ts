@@ -8,11 +8,11 @@ import { bindResources } from '../../../actors/per-node.ts';
 import { peerName, treeName } from '../../../machines/actor-of-node.ts';
 import type { SupervisorToTree } from '../../../machines/gossip-events.ts';
 import type { TreeToPeer, TreeToWire } from '../../../machines/peer/peer-events.ts';
-import { type TreeEvent, treeTimes } from '../../../src/protocol/gossip/broadcast-tree.ts';
-import { arrivalBytesMax, arrivalBytesPerSecondMin, closeCodes } from '../../../src/protocol/index.ts';
+import { type TreeEvent, treeTimes } from '../../../src/node/protocol/gossip/broadcast-tree.ts';
+import { arrivalBytesMax, arrivalBytesPerSecondMin, closeCodes } from '../../../src/node/protocol/index.ts';
 import { membershipOf } from '../../machines/grove-fixtures.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
-import { brings, greets, opens, says, stores } from '../../protocol/gossip/tree-fixture.ts';
+import { brings, greets, opens, says, stores } from '../../node/protocol/gossip/tree-fixture.ts';
 
 /** Milliseconds until every announcement of the first payload is sent. */
 const settlingMs = 10_000;

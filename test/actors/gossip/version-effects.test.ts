@@ -1,10 +1,10 @@
 /** The search for the version that changed a value of one member. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { effectReader } from '../../../src/deploy/operate/fleet/version-effects.ts';
-import { changedNames, payloadView } from '../../../src/protocol/index.ts';
+import { changedNames, payloadView } from '../../../src/node/protocol/index.ts';
 import { ctl } from '../../cli/ctl.ts';
 import { appOf, create } from '../../deploy/apps/actors/app-fixture.ts';
-import { startNode } from '../../operator/fixture.ts';
+import { startNode } from '../../node/operator/fixture.ts';
 import { rollout, TestGrove, type TestNode } from '../test-grove.ts';
 
 // g[verify store.scopes]

@@ -2,8 +2,8 @@
 import { expect, it } from 'vitest';
 import { helloLines } from '../../../actors/links/wire-actor.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
-import type { HelloMessage } from '../../../src/protocol/types.ts';
-import { exampleHello } from '../../protocol/fixtures.ts';
+import type { HelloMessage } from '../../../src/node/protocol/types.ts';
+import { exampleHello } from '../../node/protocol/fixtures.ts';
 
 const eager: HelloMessage = { ...exampleHello(), push: 'version', patches: true };
 const lazy: HelloMessage = { ...eager, push: 'hello' };

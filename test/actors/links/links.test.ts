@@ -1,6 +1,6 @@
 /** How links between whole nodes open and close. Only the network and the clock are simulated. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { runTurns, signRun } from '../../../src/protocol/index.ts';
+import { runTurns, signRun } from '../../../src/node/protocol/index.ts';
 import { HandMadePeer } from '../hand-made-peer.ts';
 import { problemsOf, signerOf, TestGrove, type TestNode } from '../test-grove.ts';
 

@@ -1,6 +1,6 @@
 /** A leader that pings a site through a hub. */
 import { expect, it, onTestFinished } from 'vitest';
-import { parseMessage } from '../../../src/protocol/index.ts';
+import { parseMessage } from '../../../src/node/protocol/index.ts';
 import { TestGrove, type TestNode, until } from '../test-grove.ts';
 
 // g[verify terms.sign-of-life]

@@ -7,7 +7,7 @@ import {
   waitingBytesMax,
   waitingPayloadsMax,
 } from '../../../actors/links/send-slots.ts';
-import { arrivalBytesPerSecondMin, closeCodes } from '../../../src/protocol/index.ts';
+import { arrivalBytesPerSecondMin, closeCodes } from '../../../src/node/protocol/index.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 
 const whole = { bytes: 200_000, isWhole: true };

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { readMigrations } from '../../../src/store/migrate.ts';
+import { readMigrations } from '../../../src/node/store/migrate.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;

@@ -11,12 +11,18 @@ import { createPayloadCache } from '../../../actors/payloads/payload-cache.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import type { PeerToWire } from '../../../machines/peer/peer-events.ts';
 import { openDeployStore } from '../../../src/deploy/store/index.ts';
-import type { Link, LinkClosed } from '../../../src/ports/index.ts';
-import { closeCodes, digestPayload, parseMessage } from '../../../src/protocol/index.ts';
+import type { Link, LinkClosed } from '../../../src/node/ports/index.ts';
+import { closeCodes, digestPayload, parseMessage } from '../../../src/node/protocol/index.ts';
+import { createGroveLinks } from '../../../src/node/transport/index.ts';
 import { emptyDatabase } from '../../../src/simulation/world/genesis.ts';
-import { createGroveLinks } from '../../../src/transport/index.ts';
-import { exampleHello, examplePayload, noon, leader as signer, versionOf } from '../../protocol/fixtures.ts';
-import { afterThisTest, firstAddress, Inbox, startEndpoint, text } from '../../transport/fixture.ts';
+import {
+  exampleHello,
+  examplePayload,
+  noon,
+  leader as signer,
+  versionOf,
+} from '../../node/protocol/fixtures.ts';
+import { afterThisTest, firstAddress, Inbox, startEndpoint, text } from '../../node/transport/fixture.ts';
 
 const at = '2026-05-07T12:00:00Z';
 

@@ -7,8 +7,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { unsupervisedInbox } from '../../../actors/inbox.ts';
 import { createEventLog, type EventLog } from '../../../actors/operators/event-log.ts';
 import { type DeployNodeStore, openDeployStore } from '../../../src/deploy/store/index.ts';
-import type { EventDelivery, GroveStore } from '../../../src/ports/index.ts';
-import { StoreError } from '../../../src/store/store-error.ts';
+import type { EventDelivery, GroveStore } from '../../../src/node/ports/index.ts';
+import { StoreError } from '../../../src/node/store/store-error.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { withDatabase } from '../../support/migrated-database.ts';
 

@@ -1,7 +1,7 @@
 /** Programs that use their node from within a subscription to its events. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { SettledRequest } from '../../../actors/index.ts';
-import type { Change } from '../../../src/protocol/types.ts';
+import type { Change } from '../../../src/node/protocol/types.ts';
 import { appOf, create, map } from '../../deploy/apps/actors/app-fixture.ts';
 import { operator, TestGrove, type TestNode, until } from '../test-grove.ts';
 

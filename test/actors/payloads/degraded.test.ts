@@ -1,7 +1,7 @@
 /** A member that cannot write: with a full SQLite database, and with writes that fail for a while. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { DeployStore } from '../../../src/deploy/ports.ts';
-import { StoreError } from '../../../src/store/store-error.ts';
+import { StoreError } from '../../../src/node/store/store-error.ts';
 import { lookAtCommits, type NodeOptions, TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;

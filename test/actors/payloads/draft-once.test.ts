@@ -1,7 +1,7 @@
 /** The publisher takes over the draft that the guards have judged, unless a new draft could differ. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { assert, levelSecrets, openValue, parseTimestamp } from '../../../src/protocol/index.ts';
-import type { Change } from '../../../src/protocol/types.ts';
+import { assert, levelSecrets, openValue, parseTimestamp } from '../../../src/node/protocol/index.ts';
+import type { Change } from '../../../src/node/protocol/types.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 
 let grove: TestGrove;

@@ -1,7 +1,7 @@
 /** Groups and own values on whole nodes: what their stores hold, and when their apps run. */
 import { afterEach, expect, it } from 'vitest';
-import { readHistory } from '../../../src/operator/read-history.ts';
-import { memberLabelName, signerOfSeed, signRecovery } from '../../../src/protocol/index.ts';
+import { readHistory } from '../../../src/node/operator/read-history.ts';
+import { memberLabelName, signerOfSeed, signRecovery } from '../../../src/node/protocol/index.ts';
 import { appOf, create, map, paramOf, runsOf } from '../../deploy/apps/actors/app-fixture.ts';
 import { TestGrove, type TestNode, until } from '../test-grove.ts';
 

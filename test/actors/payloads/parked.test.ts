@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import SqliteDatabase from 'better-sqlite3';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { GroveStore } from '../../../src/ports/index.ts';
-import { leaderClockAhead } from '../../../src/problems/clocks.ts';
-import { findProblems } from '../../../src/problems/problems.ts';
-import { StoreError } from '../../../src/store/index.ts';
+import { leaderClockAhead } from '../../../src/monitoring/problems/clocks.ts';
+import { findProblems } from '../../../src/monitoring/problems/problems.ts';
+import type { GroveStore } from '../../../src/node/ports/index.ts';
+import { StoreError } from '../../../src/node/store/index.ts';
 import { forged, HandMadePeer } from '../hand-made-peer.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../test-grove.ts';
 

@@ -1,7 +1,7 @@
 /** The publisher of a large grove wraps keys in parts, however a change reaches it. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { nodeSealing } from '../../../src/keys/node-sealing.ts';
-import type { GroveStore } from '../../../src/ports/index.ts';
+import { nodeSealing } from '../../../src/node/keys/node-sealing.ts';
+import type { GroveStore } from '../../../src/node/ports/index.ts';
 import {
   assert,
   awaitedReaders,
@@ -11,8 +11,8 @@ import {
   payloadView,
   recoveryBytes,
   undoneChanges,
-} from '../../../src/protocol/index.ts';
-import type { Change } from '../../../src/protocol/types.ts';
+} from '../../../src/node/protocol/index.ts';
+import type { Change } from '../../../src/node/protocol/types.ts';
 import { operator, signerOf, TestGrove, type TestNode, until } from '../test-grove.ts';
 
 const sites = Array.from({ length: 150 }, (_, index) => signerOf(index + 2));

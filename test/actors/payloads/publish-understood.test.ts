@@ -5,8 +5,8 @@ import { createPayloadCache } from '../../../actors/payloads/payload-cache.ts';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
 import { signAndStore } from '../../../actors/payloads/publish-change.ts';
 import { openDeployStore } from '../../../src/deploy/store/index.ts';
-import { signPayload } from '../../../src/protocol/index.ts';
-import { examplePayload, leader, noon } from '../../protocol/fixtures.ts';
+import { signPayload } from '../../../src/node/protocol/index.ts';
+import { examplePayload, leader, noon } from '../../node/protocol/fixtures.ts';
 import { operator } from '../test-grove.ts';
 
 // g[verify terms.understood]

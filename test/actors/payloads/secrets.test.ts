@@ -1,6 +1,6 @@
 /** Secrets in a grove of whole nodes: which apps get them, and when commands run. */
 import { afterEach, expect, it } from 'vitest';
-import { signerOfSeed, signRecovery } from '../../../src/protocol/index.ts';
+import { signerOfSeed, signRecovery } from '../../../src/node/protocol/index.ts';
 import { appOf, create, map, paramOf, paramValue, runsOf } from '../../deploy/apps/actors/app-fixture.ts';
 import { adviceOf, problemsOf, TestGrove, type TestNode } from '../test-grove.ts';
 

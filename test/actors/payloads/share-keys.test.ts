@@ -2,8 +2,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterEach, expect, it } from 'vitest';
 import { shareKeys } from '../../../actors/index.ts';
-import type { Clock } from '../../../src/ports/index.ts';
-import { assert, groveKeyOf, openReserve, reserveOf } from '../../../src/protocol/index.ts';
+import type { Clock } from '../../../src/node/ports/index.ts';
+import { assert, groveKeyOf, openReserve, reserveOf } from '../../../src/node/protocol/index.ts';
 import { TestGrove, type TestNode } from '../test-grove.ts';
 
 const grove = new TestGrove({ isBare: true });

@@ -1,8 +1,8 @@
 /** A large grove's leader drafts a removal, and judges the releases of its apps, in turns before the one in which it signs. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { plainWork } from '../../../actors/payloads/payload-work.ts';
-import { canonicalBytes, payloadView } from '../../../src/protocol/index.ts';
-import type { Change } from '../../../src/protocol/types.ts';
+import { canonicalBytes, payloadView } from '../../../src/node/protocol/index.ts';
+import type { Change } from '../../../src/node/protocol/types.ts';
 import { signedValue } from '../../../src/simulation/world/simulated-signers.ts';
 import { operator, TestGrove, type TestNode, until } from '../test-grove.ts';
 

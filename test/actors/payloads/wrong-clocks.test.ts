@@ -1,6 +1,6 @@
 /** Nodes whose clocks differ: nothing stops, and both sides say so until the clock is set. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { leaderClockAhead } from '../../../src/problems/clocks.ts';
+import { leaderClockAhead } from '../../../src/monitoring/problems/clocks.ts';
 import { problemsOf, TestGrove, type TestNode } from '../test-grove.ts';
 
 const minute = 60_000;

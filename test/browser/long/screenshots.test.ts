@@ -6,7 +6,7 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { loadUserKey } from '../../../src/operator/index.ts';
+import { loadUserKey } from '../../../src/node/operator/index.ts';
 import { serveTraceFile } from '../../inspector/served-trace.ts';
 import {
   createPlace,

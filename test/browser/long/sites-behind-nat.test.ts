@@ -7,7 +7,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { expect, it, onTestFinished } from 'vitest';
-import { loadUserKey, type OperatorRole } from '../../../src/operator/index.ts';
+import { loadUserKey, type OperatorRole } from '../../../src/node/operator/index.ts';
 import { canSeparate, layInternet } from '../../processes/namespaces.ts';
 import { createPlace, ctlProgram, startChild } from '../../processes/support.ts';
 import { browserOf, findChromium, goTo, startChromium } from '../browser.ts';

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { DeployView } from '../../../src/deploy/method.ts';
 import { listApps, listMappings, showApp } from '../../../src/deploy/operate/local/app-views.ts';
 import { askApp } from '../../../src/deploy/operate/local/ask-app.ts';
-import { findProblems } from '../../../src/problems/problems.ts';
+import { findProblems } from '../../../src/monitoring/problems/problems.ts';
 import { operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { appOf, create, map, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 

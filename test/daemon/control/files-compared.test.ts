@@ -11,7 +11,7 @@ import { storeApp, writeFor } from '../../../src/deploy/apps/actors/phase-writer
 import { createAppChanges } from '../../../src/deploy/apps/changes/app-changes.ts';
 import { createAppActions, createHookRunner, KeptFiles } from '../../../src/deploy/apps/index.ts';
 import { openDeployStore } from '../../../src/deploy/store/index.ts';
-import { openSecretBox } from '../../../src/keys/secret-box/index.ts';
+import { openSecretBox } from '../../../src/node/keys/secret-box/index.ts';
 import { appOf, paramOf } from '../../deploy/apps/actors/app-fixture.ts';
 
 const names = ['aaa', 'bbb', 'ccc', 'ddd', 'eee'];

@@ -1,11 +1,11 @@
 /** Reading a long history while the node continues its work. */
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { type DeployNodeStore, openDeployStore } from '../../../src/deploy/store/index.ts';
-import { readHistory } from '../../../src/operator/read-history.ts';
-import type { GroveStore } from '../../../src/ports/index.ts';
+import { readHistory } from '../../../src/node/operator/read-history.ts';
+import type { GroveStore } from '../../../src/node/ports/index.ts';
 import { emptyDatabase } from '../../../src/simulation/world/genesis.ts';
 import { signerOf, TestGrove, type TestNode } from '../../actors/test-grove.ts';
-import { payloadCommit, text } from '../../store/payload-fixture.ts';
+import { payloadCommit, text } from '../../node/store/payload-fixture.ts';
 
 let store: DeployNodeStore;
 beforeEach(() => {

@@ -6,12 +6,12 @@ import type { ParamsOf } from '../../../src/daemon/methods/index.ts';
 import { assignedDefinition } from '../../../src/deploy/apps/index.ts';
 import { rollBack } from '../../../src/deploy/operate/going-back/rollback.ts';
 import type { DefinitionVerifier } from '../../../src/deploy/ports.ts';
-import { assert, readSignedApp } from '../../../src/protocol/index.ts';
-import type { Change } from '../../../src/protocol/types.ts';
+import { assert, readSignedApp } from '../../../src/node/protocol/index.ts';
+import type { Change } from '../../../src/node/protocol/types.ts';
 import { SimulatedSigners } from '../../../src/simulation/world/simulated-signers.ts';
 import { NodeClock, operator, TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { makeSigningKey } from '../../deploy/apps/signing-key.ts';
-import { timedNodeOf } from '../../operator/fixture.ts';
+import { timedNodeOf } from '../../node/operator/fixture.ts';
 
 export const places = { staging: [2], sites: [3, 4, 5] } as const;
 export type Place = keyof typeof places;

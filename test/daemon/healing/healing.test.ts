@@ -15,7 +15,7 @@ import SqliteDatabase from 'better-sqlite3';
 import { describe, expect, it } from 'vitest';
 import { restore } from '../../../src/backup/index.ts';
 import { startNode } from '../../../src/daemon/node.ts';
-import { readRecoveryFile } from '../../../src/store/index.ts';
+import { readRecoveryFile } from '../../../src/node/store/index.ts';
 import { temporaryDirectory } from '../../deploy/apps/fixture.ts';
 import {
   codesOf,

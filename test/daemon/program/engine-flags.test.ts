@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { firstRunFlag, optimiserFlag } from '../../../src/daemon/program/first-runs.ts';
-import { heapFlags, helperThreadFlag } from '../../../src/heap/index.ts';
+import { heapFlags, helperThreadFlag } from '../../../src/support/heap/index.ts';
 
 it('this Node release knows every flag that the daemon starts with', () => {
   const flags = [...heapFlags, optimiserFlag, firstRunFlag, helperThreadFlag];

@@ -12,7 +12,7 @@ const prelude = `
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { mock } from 'node:test';
-import { collectWhenIdle, keepHeapSmall } from ${urlOf('src/heap/index.ts')};
+import { collectWhenIdle, keepHeapSmall } from ${urlOf('src/support/heap/index.ts')};
 keepHeapSmall();
 mock.timers.enable({ apis: ['setTimeout'] });
 collectWhenIdle();

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import { type AppSigns, appStatus, fleetStateOf } from '../../../src/deploy/apps/rules/index.ts';
-import { fleetStates } from '../../../src/text/index.ts';
+import { fleetStates } from '../../../src/support/text/index.ts';
 
 const single: readonly AppSigns[] = [
   { isHeld: true },

@@ -13,8 +13,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { expect, it, vi } from 'vitest';
-import { diskOf, hashOf } from '../../../src/files/index.ts';
-import { noticesField, readNotices } from '../../../src/protocol/index.ts';
+import { noticesField, readNotices } from '../../../src/node/protocol/index.ts';
+import { diskOf, hashOf } from '../../../src/support/files/index.ts';
 import { carriedApp } from './carried-fixture.ts';
 
 const mebibyte = 1_048_576;

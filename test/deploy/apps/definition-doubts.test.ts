@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { parseDefinitionFile, renderTemplate } from '../../../src/deploy/apps/index.ts';
 import { appValueProblem } from '../../../src/deploy/apps/rules/index.ts';
-import { describeProblems } from '../../../src/text/yaml/index.ts';
+import { describeProblems } from '../../../src/support/text/yaml/index.ts';
 
 const head = 'app: web\nparams:\n  - {name: version}\n  - {name: debug, default_value: "false"}\n';
 

@@ -9,7 +9,7 @@ import {
   parseDefinitionFile,
 } from '../../../src/deploy/apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax } from '../../../src/deploy/apps/rules/index.ts';
-import { paramKinds } from '../../../src/protocol/index.ts';
+import { paramKinds } from '../../../src/node/protocol/index.ts';
 
 const nginx = `# The web server of a clinic.
 app: web

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { HookOutput } from '../../../src/deploy/apps/host/hook-output.ts';
 import { copyWithoutSecrets } from '../../../src/deploy/apps/host/secret-bytes.ts';
 import { hiddenDiff } from '../../../src/deploy/apps/rules/hide-in-files.ts';
-import { hideSecrets } from '../../../src/protocol/index.ts';
+import { hideSecrets } from '../../../src/node/protocol/index.ts';
 
 const key = (body: string) => `-----BEGIN KEY-----\n${body}\n-----END KEY-----\n`;
 

@@ -14,7 +14,7 @@ import {
   hookVariableBytesMax,
 } from '../../../src/deploy/apps/rules/index.ts';
 import type { HookEnd, HookRun, HookRunner } from '../../../src/deploy/ports.ts';
-import type { Clock } from '../../../src/ports/index.ts';
+import type { Clock } from '../../../src/node/ports/index.ts';
 import { type Heard, hookRun, listen } from '../../contract/hook-runner-contract.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { temporaryDirectory } from './fixture.ts';

@@ -3,7 +3,7 @@
 import { chmodSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { openSecretBox, secretKeyFileName } from '../../../src/keys/secret-box/index.ts';
+import { openSecretBox, secretKeyFileName } from '../../../src/node/keys/secret-box/index.ts';
 import { secretBoxContract } from '../../contract/secret-box-contract.ts';
 import { temporaryDirectory } from './fixture.ts';
 

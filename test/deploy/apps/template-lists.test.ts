@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { copyWithoutSecrets } from '../../../src/deploy/apps/host/secret-bytes.ts';
 import { renderTemplate } from '../../../src/deploy/apps/index.ts';
 import type { AppValues } from '../../../src/deploy/apps/rules/index.ts';
-import { hideSecrets } from '../../../src/protocol/index.ts';
+import { hideSecrets } from '../../../src/node/protocol/index.ts';
 
 function rendered(template: string, values: AppValues) {
   const result = renderTemplate(template, values);

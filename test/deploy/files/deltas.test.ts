@@ -11,7 +11,7 @@ import {
   predecessorOf,
   unpackObject,
 } from '../../../src/deploy/rules.ts';
-import { joinBytes } from '../../../src/protocol/encoding/bytes.ts';
+import { joinBytes } from '../../../src/node/protocol/encoding/bytes.ts';
 import { noise } from '../../../src/simulation/world/made-source.ts';
 
 const base = joinBytes([noise('base', 1_500), new Uint8Array(500)]);

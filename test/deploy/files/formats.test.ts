@@ -10,7 +10,7 @@ import {
   readManifest,
   type SourceFile,
 } from '../../../src/deploy/rules.ts';
-import { encodeHex } from '../../../src/protocol/index.ts';
+import { encodeHex } from '../../../src/node/protocol/index.ts';
 
 const hex = (bytes: number) => fc.uint8Array({ minLength: bytes, maxLength: bytes }).map(encodeHex);
 

@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { appDefinitionSchema } from '../../../src/deploy/apps/index.ts';
 import { type Answer, createHelperClient } from '../../../src/deploy/helper/index.ts';
 import { rolloutOf } from '../../../src/deploy/operate/fleet/rollout.ts';
-import { runTurns } from '../../../src/protocol/index.ts';
+import { runTurns } from '../../../src/node/protocol/index.ts';
 import { codesOf, groveOf, type OperatedNode, operatedNode } from '../../daemon/secret-nodes.ts';
 import { ManualClock } from '../../machines/manual-clock.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';

@@ -13,7 +13,7 @@ import { createAppPorts } from '../../../src/deploy/helper/node/app-ports.ts';
 import { inSandbox } from '../../../src/deploy/helper/node/sandbox.ts';
 import { listApps } from '../../../src/deploy/operate/local/app-views.ts';
 import type { ChangeOutcome } from '../../../src/deploy/ports.ts';
-import { loadUserKey } from '../../../src/operator/index.ts';
+import { loadUserKey } from '../../../src/node/operator/index.ts';
 import { ctl } from '../../cli/ctl.ts';
 import { temporaryDirectory } from '../apps/fixture.ts';
 import { helperPlace, isRoot, ownUser } from './helper-fixture.ts';

@@ -1,9 +1,9 @@
 /** Calls `judgeMember` and `lossesOf` with the few facts that a test of states needs. */
 import type { MemberEvidence, MemberState, Said } from '../../../src/deploy/rollouts/rules/member-status.ts';
 import { judgeMember } from '../../../src/deploy/rollouts/rules/member-status.ts';
-import type { HeardReport } from '../../../src/protocol/reports/member-losses.ts';
-import { lossesOf } from '../../../src/protocol/reports/member-losses.ts';
-import type { PublishedVersion } from '../../../src/protocol/reports/published-version.ts';
+import type { HeardReport } from '../../../src/node/protocol/reports/member-losses.ts';
+import { lossesOf } from '../../../src/node/protocol/reports/member-losses.ts';
+import type { PublishedVersion } from '../../../src/node/protocol/reports/published-version.ts';
 
 export interface MemberFacts {
   readonly report: Omit<Said, 'hash'> | null;

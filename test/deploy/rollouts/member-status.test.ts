@@ -1,6 +1,6 @@
 /** The status of a member (up to date, behind, off …), derived from its links and reports. */
 import { describe, expect, it } from 'vitest';
-import type { HeardReport } from '../../../src/protocol/reports/member-losses.ts';
+import type { HeardReport } from '../../../src/node/protocol/reports/member-losses.ts';
 import type { MemberFacts } from './member-facts.ts';
 import { judgeStatus, lostMembers } from './member-facts.ts';
 

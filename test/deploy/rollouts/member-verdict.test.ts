@@ -1,7 +1,7 @@
 /** Verdicts that depend on hashes, boot numbers and the age of a report, which whole nodes seldom produce. */
 import { expect, it } from 'vitest';
 import { judgeMember, type MemberEvidence } from '../../../src/deploy/rules.ts';
-import { ByFingerprint, conflictsOf, type KnownReport, lossesOf } from '../../../src/protocol/index.ts';
+import { ByFingerprint, conflictsOf, type KnownReport, lossesOf } from '../../../src/node/protocol/index.ts';
 
 const minuteMs = 60_000;
 const earlier = { seq: 6, hash: 'six', publishedMs: 0, changed: [] };

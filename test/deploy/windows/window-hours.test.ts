@@ -1,7 +1,7 @@
 /** The hours of maintenance windows, in real time zones. */
 import { expect, it } from 'vitest';
 import { hoursText, localTimestamp, readWindow, windowAt } from '../../../src/deploy/apps/rules/index.ts';
-import { utcOffsetMs } from '../../../src/text/index.ts';
+import { utcOffsetMs } from '../../../src/support/text/index.ts';
 
 function stateAt(value: string, time: string, zone = 'UTC'): string {
   const hours = readWindow({ kind: 'text', value });

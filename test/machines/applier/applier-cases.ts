@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import type { ApplierInput, KeepInput, StoreInput } from '../../../machines/applier/applier-actors.ts';
 import { applierMachine } from '../../../machines/applier/applier-machine.ts';
-import { leader } from '../../protocol/fixtures.ts';
+import { leader } from '../../node/protocol/fixtures.ts';
 import { membershipOf, type Offer, own, second } from '../grove-fixtures.ts';
 import { begin, type Row, step, walk } from '../transition-rows.ts';
 

@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { applierMachine } from '../../../machines/applier/applier-machine.ts';
-import { candidateQueueMax } from '../../../src/protocol/index.ts';
-import { example, leader, noon } from '../../protocol/fixtures.ts';
+import { candidateQueueMax } from '../../../src/node/protocol/index.ts';
+import { example, leader, noon } from '../../node/protocol/fixtures.ts';
 import { membershipOf, offer, own, pinOf, second } from '../grove-fixtures.ts';
 import { walk } from '../transition-rows.ts';
 import {

@@ -1,6 +1,6 @@
 /** The applier walked without running it: payloads that wait, forks, and a store that fails. */
 import { describe, expect, it } from 'vitest';
-import { candidateQueueMax } from '../../../src/protocol/index.ts';
+import { candidateQueueMax } from '../../../src/node/protocol/index.ts';
 import { membershipOf, type Offer, offer, operator, second } from '../grove-fixtures.ts';
 import type { Row } from '../transition-rows.ts';
 import {

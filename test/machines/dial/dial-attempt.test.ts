@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { createActor } from 'xstate';
 import { attemptTargetsMax, dialAttemptMachine } from '../../../machines/dial/dial-attempt-machine.ts';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';
-import { targetsMax } from '../../../src/protocol/dialling/dial-limits.ts';
+import { targetsMax } from '../../../src/node/protocol/dialling/dial-limits.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { type Answer, fakeDialAddress, fakeNetwork, fingerprintOf } from './dial-harness.ts';
 

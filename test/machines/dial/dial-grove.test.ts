@@ -1,6 +1,6 @@
 /** Many dial loops together: the network of links that they form, and how it heals after a partition. */
 import { describe, expect, it } from 'vitest';
-import type { PeerEntry } from '../../../src/protocol/types.ts';
+import type { PeerEntry } from '../../../src/node/protocol/types.ts';
 import { longRun } from '../../long-run.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { addressOf, fingerprintOf, inputFor, startLoop } from './dial-harness.ts';

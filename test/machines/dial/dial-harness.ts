@@ -10,7 +10,7 @@ import type {
 } from '../../../machines/dial/dial-events.ts';
 import { dialMachine } from '../../../machines/dial/dial-machine.ts';
 import type { DialEvent } from '../../../machines/dial/dial-setup.ts';
-import type { PeerTarget } from '../../../src/protocol/index.ts';
+import type { PeerTarget } from '../../../src/node/protocol/index.ts';
 import { ManualClock } from '../manual-clock.ts';
 
 /** How an address answers a dial; `null` for never. */

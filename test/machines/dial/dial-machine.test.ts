@@ -4,8 +4,8 @@ import { initialTransition, transition } from 'xstate';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';
 import { dialMachine } from '../../../machines/dial/dial-machine.ts';
 import { haveRound } from '../../../machines/dial/dial-steps.ts';
-import { roundsBetweenAdvertisements } from '../../../src/protocol/index.ts';
-import type { PeerEntry } from '../../../src/protocol/types.ts';
+import { roundsBetweenAdvertisements } from '../../../src/node/protocol/index.ts';
+import type { PeerEntry } from '../../../src/node/protocol/types.ts';
 import { addressOf, fingerprintOf, inputFor, membersUpTo, own, startLoop } from './dial-harness.ts';
 
 /** The addresses that newly linked peers and already linked peers will be told, by member. */

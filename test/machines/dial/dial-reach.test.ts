@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DialInput } from '../../../machines/dial/dial-context.ts';
 import { dialDelays } from '../../../machines/dial/dial-delays.ts';
-import type { PeerEntry } from '../../../src/protocol/types.ts';
+import type { PeerEntry } from '../../../src/node/protocol/types.ts';
 import { addressOf, fingerprintOf, inputFor, own, rowsFor, startLoop } from './dial-harness.ts';
 
 type Loop = ReturnType<typeof startLoop>;

@@ -1,6 +1,6 @@
 /** The dial loop of a site that loses its hub, and the states that say why it dials nobody. */
 import { describe, expect, it } from 'vitest';
-import type { SavedRow } from '../../../src/protocol/index.ts';
+import type { SavedRow } from '../../../src/node/protocol/index.ts';
 import { addressOf, fingerprintOf, inputFor, own, pair, refused, startLoop } from './dial-harness.ts';
 
 const minute = 60_000;

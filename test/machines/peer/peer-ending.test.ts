@@ -4,7 +4,7 @@ import { type AnyEventObject, createActor, fromCallback, setup } from 'xstate';
 import { applierName, treeName } from '../../../machines/actor-of-node.ts';
 import type { PeerToWire } from '../../../machines/peer/peer-events.ts';
 import { peerMachine } from '../../../machines/peer/peer-machine.ts';
-import { closeCodes } from '../../../src/protocol/index.ts';
+import { closeCodes } from '../../../src/node/protocol/index.ts';
 import { ManualClock } from '../manual-clock.ts';
 import { walk } from '../transition-rows.ts';
 import {

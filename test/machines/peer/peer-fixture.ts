@@ -4,9 +4,9 @@ import type { EventFrom, SnapshotFrom } from 'xstate';
 import type { PeerInput } from '../../../machines/peer/peer-context.ts';
 import type { HelloEvent, VersionEvent } from '../../../machines/peer/peer-events.ts';
 import { peerMachine } from '../../../machines/peer/peer-machine.ts';
-import { closeCodes } from '../../../src/protocol/index.ts';
-import type { AbortReason, HelloMessage, VersionId } from '../../../src/protocol/types.ts';
-import { exampleHello, fingerprints, groveId, leader } from '../../protocol/fixtures.ts';
+import { closeCodes } from '../../../src/node/protocol/index.ts';
+import type { AbortReason, HelloMessage, VersionId } from '../../../src/node/protocol/types.ts';
+import { exampleHello, fingerprints, groveId, leader } from '../../node/protocol/fixtures.ts';
 import { begin, type Row, said, step, walk } from '../transition-rows.ts';
 
 export type PeerSnapshot = SnapshotFrom<typeof peerMachine>;

@@ -1,8 +1,8 @@
 /** The fields and words of what a link says before the first hello of its peer. When it says what is proved by its model. */
 import { expect, it } from 'vitest';
 import { peerMachine } from '../../../machines/peer/peer-machine.ts';
-import { closeCodes } from '../../../src/protocol/index.ts';
-import { otherGroveId } from '../../protocol/fixtures.ts';
+import { closeCodes } from '../../../src/node/protocol/index.ts';
+import { otherGroveId } from '../../node/protocol/fixtures.ts';
 import { begin, said } from '../transition-rows.ts';
 import {
   abortsWith,

@@ -1,7 +1,7 @@
 /** What the model of the join leaves out: the words for each failure, and the delays. */
 import { expect, it } from 'vitest';
 import { type JoinEvent, joinMachine } from '../../../machines/supervisor/join-machine.ts';
-import { natWaysOut } from '../../../src/protocol/index.ts';
+import { natWaysOut } from '../../../src/node/protocol/index.ts';
 import { second } from '../grove-fixtures.ts';
 import { begin, step, walk } from '../transition-rows.ts';
 import { address, closed, join, judged } from './supervisor-cases.ts';

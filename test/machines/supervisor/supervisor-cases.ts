@@ -12,8 +12,8 @@ import type {
 } from '../../../machines/events.ts';
 import type { CandidateOutcome, PeerClosed } from '../../../machines/peer/peer-events.ts';
 import type { SupervisorInput } from '../../../machines/supervisor/supervisor-context.ts';
-import { ByFingerprint } from '../../../src/protocol/index.ts';
-import { leader } from '../../protocol/fixtures.ts';
+import { ByFingerprint } from '../../../src/node/protocol/index.ts';
+import { leader } from '../../node/protocol/fixtures.ts';
 import { membershipOf, operator, own, pinOf, second, third } from '../grove-fixtures.ts';
 import { begin, type Row, walk } from '../transition-rows.ts';
 import { idleChildren, pair } from './with-links.ts';

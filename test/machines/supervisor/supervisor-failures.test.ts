@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { initialSupervisorContext } from '../../../machines/supervisor/supervisor-context.ts';
 import { base, take } from '../../../machines/supervisor/supervisor-setup.ts';
-import { leader } from '../../protocol/fixtures.ts';
+import { leader } from '../../node/protocol/fixtures.ts';
 import { membershipOf, outsider, second, third } from '../grove-fixtures.ts';
 import { begin, step, walk } from '../transition-rows.ts';
 import {

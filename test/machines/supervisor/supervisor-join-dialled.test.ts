@@ -1,6 +1,6 @@
 /** A node that waits for the invite's leader to dial it, as behind NAT. */
 import { expect, it } from 'vitest';
-import { closeCodes } from '../../../src/protocol/index.ts';
+import { closeCodes } from '../../../src/node/protocol/index.ts';
 import { third } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import { accepted, join, joining, outside } from './supervisor-cases.ts';

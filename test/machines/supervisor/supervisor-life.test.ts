@@ -1,7 +1,7 @@
 /** The supervisor's states over the life of a node, with the outputs of each step. */
 import { describe, expect, it } from 'vitest';
 import type { ToDialLoop } from '../../../machines/dial/dial-events.ts';
-import { leader } from '../../protocol/fixtures.ts';
+import { leader } from '../../node/protocol/fixtures.ts';
 import { membershipOf, operator, own, second, third } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import {

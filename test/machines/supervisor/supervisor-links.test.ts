@@ -1,6 +1,6 @@
 /** The supervisor, its links and the payloads that pass between them. */
 import { describe, expect, it } from 'vitest';
-import { leader } from '../../protocol/fixtures.ts';
+import { leader } from '../../node/protocol/fixtures.ts';
 import { membershipOf, outsider, own, second, third } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import {

@@ -1,6 +1,6 @@
 /** The supervisor and payloads: forwarding, the consequences of a new payload, and events. */
 import { describe, expect, it } from 'vitest';
-import { leader } from '../../protocol/fixtures.ts';
+import { leader } from '../../node/protocol/fixtures.ts';
 import { membershipOf, operator, second } from '../grove-fixtures.ts';
 import { step } from '../transition-rows.ts';
 import { applied, current, leadingLinked, linked, published, stored } from './supervisor-cases.ts';

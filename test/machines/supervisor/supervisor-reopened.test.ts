@@ -1,7 +1,7 @@
 /** The supervisor goes on with a store that was opened anew. */
 import { expect, it } from 'vitest';
 import type { StoreReopened } from '../../../machines/events.ts';
-import { ByFingerprint, type RejoinRoute } from '../../../src/protocol/index.ts';
+import { ByFingerprint, type RejoinRoute } from '../../../src/node/protocol/index.ts';
 import { second } from '../grove-fixtures.ts';
 import { step, walk } from '../transition-rows.ts';
 import { address, at, current, failed, following } from './supervisor-cases.ts';

@@ -1,9 +1,9 @@
 /** Payloads that a member with version 42 of the example grove may receive, with the right verdict for each. */
 import type { CandidateVerified } from '../../../machines/applier/applier-actors.ts';
 import type { Membership } from '../../../machines/events.ts';
-import type { Json, VersionMessage } from '../../../src/protocol/types.ts';
+import type { Json, VersionMessage } from '../../../src/node/protocol/types.ts';
 import { membershipOf, offer, own } from '../../machines/grove-fixtures.ts';
-import { example, fingerprints, noon, otherGroveId, stranger } from '../../protocol/fixtures.ts';
+import { example, fingerprints, noon, otherGroveId, stranger } from '../../node/protocol/fixtures.ts';
 
 export interface Offered {
   readonly name: string;

@@ -5,8 +5,8 @@
 import type { EventFrom } from 'xstate';
 import type { Membership } from '../../../machines/events.ts';
 import type { applierMachine } from '../../../machines/index.ts';
-import type { Offer } from '../../../src/protocol/gossip/broadcast-tree.ts';
-import type { VersionId } from '../../../src/protocol/types.ts';
+import type { Offer } from '../../../src/node/protocol/gossip/broadcast-tree.ts';
+import type { VersionId } from '../../../src/node/protocol/types.ts';
 import type { Row } from '../../machines/transition-rows.ts';
 import { demand, type Happening, to } from '../model.ts';
 import { later, nameOf, nameOfHash, type Offered, offerOf } from './applier-offers.ts';

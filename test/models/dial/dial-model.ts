@@ -3,8 +3,8 @@ import { enqueueActions } from 'xstate';
 import type { DialAttemptOutput } from '../../../machines/dial/dial-attempt-machine.ts';
 import type { DialInput } from '../../../machines/dial/dial-context.ts';
 import { dialMachine } from '../../../machines/index.ts';
-import type { SavedRow } from '../../../src/protocol/dialling/book.ts';
-import { emptyRow } from '../../../src/protocol/index.ts';
+import type { SavedRow } from '../../../src/node/protocol/dialling/book.ts';
+import { emptyRow } from '../../../src/node/protocol/index.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Moment, Possible } from '../model.ts';
 import {

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { supervise } from '../../../actors/index.ts';
 import { servedNodeOf } from '../../../src/daemon/control/node-control.ts';
 import { silentNodeLog } from '../../../src/daemon/log.ts';
-import { provideNotifier } from '../../../src/notifier/provide-notifier.ts';
+import { provideNotifier } from '../../../src/monitoring/notifier/provide-notifier.ts';
 import { SeededRandom } from '../../../src/simulation/world/seeded-random.ts';
 import { TestGrove, type TestNode } from '../../actors/test-grove.ts';
 import { appOf, create, paramOf } from '../../deploy/apps/actors/app-fixture.ts';

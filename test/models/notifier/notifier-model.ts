@@ -1,5 +1,5 @@
 /** The notifier, whose looks may or may not have news, and whose receiver may accept, refuse or stay silent. */
-import { notifierMachine } from '../../../src/notifier/notifier-machine.ts';
+import { notifierMachine } from '../../../src/monitoring/notifier/notifier-machine.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Possible } from '../model.ts';
 import { beginNotifier, judgeNotifier, type NotifierMemory } from './notifier-oracle.ts';

@@ -3,7 +3,7 @@
 import { peerMachine } from '../../../machines/index.ts';
 import type { PeerInput } from '../../../machines/peer/peer-context.ts';
 import type { CandidateOutcome } from '../../../machines/peer/peer-events.ts';
-import type { AbortReason, HelloMessage } from '../../../src/protocol/types.ts';
+import type { AbortReason, HelloMessage } from '../../../src/node/protocol/types.ts';
 import { redefined, state } from '../mistakes.ts';
 import type { Model, Possible } from '../model.ts';
 import { beginPeer, judgePeer, nilGrove, type PeerEvent, type PeerMemory } from './peer-oracle.ts';

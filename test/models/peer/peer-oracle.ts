@@ -5,7 +5,7 @@
 
 import type { EventFrom } from 'xstate';
 import type { peerMachine } from '../../../machines/index.ts';
-import type { AbortReason, HelloMessage } from '../../../src/protocol/types.ts';
+import type { AbortReason, HelloMessage } from '../../../src/node/protocol/types.ts';
 import type { Start } from '../model.ts';
 import { demand, type Happening, to } from '../model.ts';
 

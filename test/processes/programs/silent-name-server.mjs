@@ -3,7 +3,7 @@
  * became of the dials, and ends when nothing keeps it.
  */
 import { createSocket } from 'node:dgram';
-import { createEndpoint, createEphemeralIdentity } from '../../../src/transport/index.ts';
+import { createEndpoint, createEphemeralIdentity } from '../../../src/node/transport/index.ts';
 
 const endpoint = await createEndpoint({
   identity: createEphemeralIdentity(),

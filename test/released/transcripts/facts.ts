@@ -3,7 +3,7 @@
  * fields of the JSON with their types. Sentences may be reworded, and do not count. Values that differ in each run are masked.
  */
 import { userInfo } from 'node:os';
-import type { Json } from '../../../src/protocol/types.ts';
+import type { Json } from '../../../src/node/protocol/types.ts';
 import type { CtlRun } from '../../processes/support.ts';
 
 /** `doctor` judges the machine that the test runs on. */

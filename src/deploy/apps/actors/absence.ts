@@ -7,8 +7,8 @@
 
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { orWarning } from '../../../../actors/store-failure.ts';
-import type { GroveStore } from '../../../ports/index.ts';
-import { parseTimestamp, payloadView } from '../../../protocol/index.ts';
+import type { GroveStore } from '../../../node/ports/index.ts';
+import { parseTimestamp, payloadView } from '../../../node/protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow } from '../../ports.ts';
 import { type FirstGreeting, restoreNote } from '../ports/app-notes.ts';

@@ -7,7 +7,7 @@
  * What must always hold: only a verified definition makes an app want a source. All of this follows from the store, so none is stored.
  */
 
-import { holdsField } from '../../../protocol/index.ts';
+import { holdsField } from '../../../node/protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { type FetchTrouble, fetchTroubleOf } from '../../files/actors/fetch-progress.ts';
 import type { NodeSources } from '../../files/actors/node-sources.ts';

@@ -12,7 +12,7 @@ import {
   listedAppsMax,
   nameDigests,
   reasonBytesMax,
-} from '../../../protocol/index.ts';
+} from '../../../node/protocol/index.ts';
 import type { AppRow, AppStore, Assignment } from '../../ports.ts';
 import {
   type AppStatus,

@@ -1,7 +1,7 @@
 /** What the actors of a node's apps share. Values and the output of commands stay here, because events are visible on the page. */
 
 import type { BareResources } from '../../../../actors/node-resources.ts';
-import type { RequestActor } from '../../../protocol/types.ts';
+import type { RequestActor } from '../../../node/protocol/types.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { NodeSources } from '../../files/actors/node-sources.ts';
 import type { ChangeOutcome } from '../../ports.ts';

@@ -3,7 +3,7 @@
  * change.
  */
 
-import { hideSecrets, type Refusal, type Result } from '../../../protocol/index.ts';
+import { hideSecrets, type Refusal, type Result } from '../../../node/protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, Comparison } from '../../ports.ts';
 import type { AppDifferenceView, AppPreviewView } from '../rules/app-difference.ts';

@@ -1,6 +1,6 @@
 /** What the grove's assignment means for a signed app. */
 
-import { paramOfApp, type Refusal } from '../../../protocol/index.ts';
+import { paramOfApp, type Refusal } from '../../../node/protocol/index.ts';
 import type { AppRow, AppStore, Assignment, OfferAnswer } from '../../ports.ts';
 import { definitionParam } from '../rules/index.ts';
 

@@ -14,8 +14,8 @@ import {
   derivedField,
   type RelayState,
   withChunks,
-} from '../../../protocol/index.ts';
-import type { Report } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Report } from '../../../node/protocol/types.ts';
 import type { Needs } from '../../actors/resources.ts';
 import { declaredParams } from '../rules/index.ts';
 

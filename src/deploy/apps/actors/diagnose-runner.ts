@@ -18,7 +18,7 @@ import {
   secretLineCharactersMin,
   utf8Length,
   withFailedRun,
-} from '../../../protocol/index.ts';
+} from '../../../node/protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow, ChangeOutcome, RunningTask } from '../../ports.ts';
 import { type AppDefinition, type AppValues, appValueProblem, hiddenTail } from '../rules/index.ts';

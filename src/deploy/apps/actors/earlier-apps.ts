@@ -2,7 +2,7 @@
  * Which apps come before an app, and how far they are with their own changes. Also the secrets that several apps of a
  * node follow, as a database and its client do. It only reads the store.
  */
-import { paramOfApp } from '../../../protocol/index.ts';
+import { paramOfApp } from '../../../node/protocol/index.ts';
 import type { AppRow, AppStore } from '../../ports.ts';
 import {
   type AppDefinition,

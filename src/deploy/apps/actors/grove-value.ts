@@ -8,8 +8,8 @@ import {
   isSecretKind,
   openValue,
   valuesOf,
-} from '../../../protocol/index.ts';
-import type { Param, Payload } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Param, Payload } from '../../../node/protocol/types.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { PendingMapping } from '../../ports.ts';
 import type { AppPlan, GroveValue, HeldApp, WaitingValue } from '../rules/index.ts';

@@ -1,5 +1,5 @@
 /** Reads and clears the notes about apps that a healing leaves in the store. */
-import { type Healing, healingNote } from '../../../ports/index.ts';
+import { type Healing, healingNote } from '../../../node/ports/index.ts';
 import type { DeployStore } from '../../ports.ts';
 import { lostAppsNote, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 

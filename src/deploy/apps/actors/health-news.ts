@@ -1,5 +1,5 @@
 /** On the leader: the events about the health of members' apps. */
-import { listedAppsOf, type RelayState, unhealthyApps, unhealthyIn } from '../../../protocol/index.ts';
+import { listedAppsOf, type RelayState, unhealthyApps, unhealthyIn } from '../../../node/protocol/index.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 
 // g[impl report.health]

@@ -1,6 +1,6 @@
 /** Where the health actor of each app posts its record. A record holds a command's output, so it travels in no event. */
 
-import type { AppHealth } from '../../../protocol/index.ts';
+import type { AppHealth } from '../../../node/protocol/index.ts';
 import type { FailedCheck, HealthRecord } from '../rules/index.ts';
 
 export type HealthReader = Pick<HealthRecords, 'recordOf' | 'all' | 'healthOf' | 'unhealthy'>;

@@ -13,8 +13,8 @@ import type { AnyActorRef } from 'xstate';
 import { type Inbox, inboxOf } from '../../../../actors/inbox.ts';
 import { noticesOf } from '../../../../actors/notice-board.ts';
 import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
-import type { AddressRow, Link } from '../../../ports/index.ts';
-import type { ProbeMessage, RelayState, Result } from '../../../protocol/index.ts';
+import type { AddressRow, Link } from '../../../node/ports/index.ts';
+import type { ProbeMessage, RelayState, Result } from '../../../node/protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppFailure, LinkTarget, ProbeDirection } from '../rules/index.ts';
 

@@ -1,7 +1,7 @@
 /** Which releases have migrated this machine's data, and whether the leader has gone back behind one of them. */
 
-import { declareNote } from '../../../ports/index.ts';
-import { leftFor, shortDigest } from '../../../protocol/index.ts';
+import { declareNote } from '../../../node/ports/index.ts';
+import { leftFor, shortDigest } from '../../../node/protocol/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import type { AppRow } from '../../ports.ts';
 import type { AppDefinition } from '../rules/index.ts';

@@ -6,7 +6,7 @@
 
 import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { reportsName, sendFrom } from '../../../../machines/index.ts';
-import { formatTimestamp } from '../../../protocol/index.ts';
+import { formatTimestamp } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { AppRow, AssignedText, Assignment, AssignmentStore, Offer, OfferAnswer } from '../../ports.ts';
 import type { OffersToApps } from '../machine/app-events.ts';

@@ -3,7 +3,7 @@
 import type { EventObject } from 'xstate';
 import { callbackActor, type Inbox } from '../../../../actors/inbox.ts';
 import { storeFailureOf, whenStoreFails } from '../../../../actors/store-failure.ts';
-import { assert } from '../../../protocol/index.ts';
+import { assert } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type {
   AppRow,

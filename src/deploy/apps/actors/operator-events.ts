@@ -1,7 +1,7 @@
 /** Creates the events about apps that operators receive. They name the cause of a change and contain no values. */
 // g[impl apps.events]
 
-import type { RequestActor } from '../../../protocol/types.ts';
+import type { RequestActor } from '../../../node/protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow, MappingRow, NewOperation, OperationRow } from '../../ports.ts';
 import { type AppAsk, type AppPhase, isUnderWay } from '../rules/index.ts';

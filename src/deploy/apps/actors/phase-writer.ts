@@ -7,7 +7,7 @@ import { type AnyActorRef, type EventObject, enqueueActions } from 'xstate';
 import type { GroveLog } from '../../../../actors/grove-ports.ts';
 import { handledEvent, whenStoreFails } from '../../../../actors/index.ts';
 import { sendFrom } from '../../../../machines/index.ts';
-import { assert, type Result } from '../../../protocol/index.ts';
+import { assert, type Result } from '../../../node/protocol/index.ts';
 import type { AppChange, AppRow, AppStore } from '../../ports.ts';
 import type { AppFinding, AppWork, StepProposed } from '../machine/app-events.ts';
 import { actorOfApp } from '../machine/apps-machine.ts';

@@ -10,7 +10,7 @@
  *   The operator did not ask for that time, so a slow service that passes when `within` ends is confirmed too.
  */
 
-import { backOffMs } from '../../../protocol/index.ts';
+import { backOffMs } from '../../../node/protocol/index.ts';
 import {
   type AppConfirm,
   type AppDefinition,

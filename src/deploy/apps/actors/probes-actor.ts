@@ -3,8 +3,8 @@
 import { callbackActor } from '../../../../actors/inbox.ts';
 import { sendFrom, wireOfLink } from '../../../../machines/index.ts';
 import type { ProbeHeard } from '../../../../machines/peer/peer-events.ts';
-import type { Link } from '../../../ports/index.ts';
-import type { ProbeMessage } from '../../../protocol/index.ts';
+import type { Link } from '../../../node/ports/index.ts';
+import type { ProbeMessage } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import { peersAskedMax } from './link-probes.ts';
 import { Slots } from './slots.ts';

@@ -3,7 +3,7 @@
  * have to take a value.
  */
 
-import type { Refusal, RequestActor, Result } from '../../../protocol/types.ts';
+import type { Refusal, RequestActor, Result } from '../../../node/protocol/types.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRedefinition, AppRow, PendingMapping } from '../../ports.ts';

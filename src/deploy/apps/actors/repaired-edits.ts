@@ -2,8 +2,8 @@
  * Notes the hand edits that a run has overwritten, for the leader. A comparison finds most of them before the repair. An edit under a
  * hold may be overwritten by the next change without a comparison, so a run names what it has overwritten too.
  */
-import { declareNote, type GroveStore } from '../../../ports/index.ts';
-import { isRecentRepair, listedAppsMax, type Repair, type SomeFiles } from '../../../protocol/index.ts';
+import { declareNote, type GroveStore } from '../../../node/ports/index.ts';
+import { isRecentRepair, listedAppsMax, type Repair, type SomeFiles } from '../../../node/protocol/index.ts';
 import type { Comparison } from '../../ports.ts';
 
 /** For each app, the last repair of a hand edit. The newest first. */

@@ -4,7 +4,7 @@
  */
 import type { AnyActorRef } from 'xstate';
 import { sendFrom } from '../../../../machines/index.ts';
-import { declareNote } from '../../../ports/index.ts';
+import { declareNote } from '../../../node/ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';

@@ -6,7 +6,7 @@
 
 import type { Inbox } from '../../../../actors/inbox.ts';
 import { orWarning } from '../../../../actors/store-failure.ts';
-import { errorExcerpt, reasonBytesMax } from '../../../protocol/index.ts';
+import { errorExcerpt, reasonBytesMax } from '../../../node/protocol/index.ts';
 import type { AppRow, ChangeOutcome, RestartNote } from '../../ports.ts';
 import { hiddenEnds, isRepairing } from '../rules/index.ts';
 import { stampOf } from './app-values.ts';

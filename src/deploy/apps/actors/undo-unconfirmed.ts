@@ -15,7 +15,7 @@
 import { type AnyActorRef, createActor } from 'xstate';
 import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { stopWithOrphans } from '../../../../machines/index.ts';
-import { rejoinRouteNote } from '../../../ports/index.ts';
+import { rejoinRouteNote } from '../../../node/ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { ChangeHandler, ChangeOutcome, DeployStore, RunningTask } from '../../ports.ts';
 import type { AppSeed, CheckerToHealth, ToChecker } from '../machine/app-events.ts';

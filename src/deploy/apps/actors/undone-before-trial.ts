@@ -3,7 +3,7 @@
  * the last good copy has the digest of that state and the cause of its undo.
  */
 
-import { utf8Bytes } from '../../../protocol/index.ts';
+import { utf8Bytes } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { AppRow } from '../../ports.ts';
 import {

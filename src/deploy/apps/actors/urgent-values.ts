@@ -1,7 +1,7 @@
 /** Tells from the node's history of payloads which waiting values of the grove must not wait for an app's `spread`. */
 
 import { storedVersions } from '../../../../actors/payloads/last-listing.ts';
-import { paramOfApp, parseTimestamp, payloadView } from '../../../protocol/index.ts';
+import { paramOfApp, parseTimestamp, payloadView } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { PendingMapping } from '../../ports.ts';
 import type { AppDefinition, AppPlan } from '../rules/index.ts';

@@ -1,6 +1,6 @@
 /** What an app's maintenance window means for one decision. `src/deploy/apps/rules/windows/window-gate.ts` has the rule. */
 
-import { healingNote } from '../../../ports/index.ts';
+import { healingNote } from '../../../node/ports/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppRow } from '../../ports.ts';

@@ -1,6 +1,6 @@
 /** Runs apt, dpkg and debconf without a terminal, waits for their locks, and reads what they print. */
 
-import { printable } from '../../../protocol/index.ts';
+import { printable } from '../../../node/protocol/index.ts';
 import type { HookEnd, HookRun } from '../../ports.ts';
 import { type KnownPackage, packageLockWaitMsMax } from '../rules/index.ts';
 import { problemOf, type Steps, type TaskRun } from './task-run.ts';

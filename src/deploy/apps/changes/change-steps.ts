@@ -1,6 +1,6 @@
 /** The tasks of an app: prepare, change, undo, confirm, recover, forget and compare. */
 
-import { encodeBase64 } from '../../../protocol/index.ts';
+import { encodeBase64 } from '../../../node/protocol/index.ts';
 import type {
   ActionOutcome,
   ChangeRequest,

@@ -1,6 +1,6 @@
 /** The steps that a change and an undo both take. */
 
-import { fewOf } from '../../../protocol/index.ts';
+import { fewOf } from '../../../node/protocol/index.ts';
 import type { ChangeFailure, ChangeRequest, JournalEntry } from '../../ports.ts';
 import {
   type AppValues,

@@ -1,6 +1,6 @@
 /** An app's `diagnose`: its own command, or the facts that `diagnose: true` stands for. */
 
-import { diagnoseTimeoutMsMax } from '../../../protocol/index.ts';
+import { diagnoseTimeoutMsMax } from '../../../node/protocol/index.ts';
 import type { DiagnoseRequest } from '../../ports.ts';
 import { isCarriedPackage, readPackage } from '../rules/index.ts';
 import { queryCommand } from './apt-programs.ts';

@@ -6,7 +6,7 @@
  * so the same steps serve after a wait for a lock, with fresh lists, and after a power cut.
  */
 
-import { printable } from '../../../protocol/index.ts';
+import { printable } from '../../../node/protocol/index.ts';
 import { blocksOfSource } from '../../files/rules/manifest.ts';
 import type { HookEnd, StagedCopy } from '../../ports.ts';
 import {

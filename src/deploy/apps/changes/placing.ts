@@ -1,6 +1,6 @@
 /** Writes, deletes and restores the files of a change, and notes each in the ledger. When a step returns, its work is on the disk. */
 
-import { withFile } from '../../../protocol/index.ts';
+import { withFile } from '../../../node/protocol/index.ts';
 import { blocksOfFile } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,

@@ -1,6 +1,6 @@
 /** When the content that a site has put in place of a copy stays, and what the leader is told about such content. */
 
-import type { FileNotice } from '../../../protocol/index.ts';
+import type { FileNotice } from '../../../node/protocol/index.ts';
 import type { AppContent, CopyContent, FoundCopy, FoundFile } from '../../ports.ts';
 import { hasSameBytes } from './contents.ts';
 import { isAsListed } from './dropped-files.ts';

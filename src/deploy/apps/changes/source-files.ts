@@ -1,6 +1,6 @@
 /** Turns the sources of a definition into single files, which a change then places, undoes and compares like rendered ones. */
 
-import { type SomeFiles, withFile } from '../../../protocol/index.ts';
+import { type SomeFiles, withFile } from '../../../node/protocol/index.ts';
 import { blocksOfFile } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,

@@ -2,7 +2,7 @@
  * The ledger of a signed app while one task runs. A source may have 25,000 files, so the ledger is read once, and the entries of copies
  * are written together, before the journal moves on. After a power cut in between, the journal brings the listed files back.
  */
-import { groupedBy } from '../../../protocol/index.ts';
+import { groupedBy } from '../../../node/protocol/index.ts';
 import type { FileLedger, LedgerFile } from '../../ports.ts';
 import { fileNameOf } from '../rules/index.ts';
 

@@ -3,7 +3,7 @@
  * that wait for callbacks, because a promise would go on outside the simulation's clock.
  */
 
-import { assert, errorText, type FileNotice, type SomeFiles } from '../../../protocol/index.ts';
+import { assert, errorText, type FileNotice, type SomeFiles } from '../../../node/protocol/index.ts';
 import type {
   ActionFailure,
   ActionOutcome,

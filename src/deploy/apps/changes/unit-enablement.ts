@@ -5,7 +5,7 @@
  * and an undo changes only what differs from that note. A state that cannot be read is never guessed.
  */
 
-import { printable } from '../../../protocol/index.ts';
+import { printable } from '../../../node/protocol/index.ts';
 import type { ChangeFailure, EarlierUnit } from '../../ports.ts';
 import { fullUnitName } from '../rules/index.ts';
 import type { Ending, Steps, TaskRun } from './task-run.ts';

@@ -1,12 +1,12 @@
 /** The file in which root lists the keys whose signed apps this machine runs, and the signed definitions that replace it. */
 import { basename, resolve } from 'node:path';
-import { isCode, readTextFile } from '../../../files/index.ts';
 import {
   type AppSigners,
   parseAppSigners,
   replacementProblem,
   signedListProblem,
-} from '../../../protocol/index.ts';
+} from '../../../node/protocol/index.ts';
+import { isCode, readTextFile } from '../../../support/files/index.ts';
 import type { Environment } from '../host/hook-environment.ts';
 import { type AppDefinition, type AppRender, appSignersName } from '../rules/index.ts';
 

@@ -2,7 +2,7 @@
  * Reads the definitions in a payload, so that the leader knows what its members will make of them. Nothing here verifies a
  * signature, so nothing may run because of these results: a member parses a definition only after it has verified it.
  */
-import { capacityBytesMax, readSignedApp } from '../../../protocol/index.ts';
+import { capacityBytesMax, readSignedApp } from '../../../node/protocol/index.ts';
 import { type DefinitionFile, parseDefinitionFile } from './definition-file.ts';
 
 /** Of all cached texts together: the definitions of the largest version. */

@@ -1,7 +1,7 @@
 /** The paths that decide what an app's commands do, and which no other user may therefore change. */
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { orElse } from '../../../files/index.ts';
+import { orElse } from '../../../support/files/index.ts';
 import {
   type AppCommand,
   type AppDefinition,

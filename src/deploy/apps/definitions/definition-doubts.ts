@@ -1,7 +1,7 @@
 /** Finds the parts of a valid definition that will probably not work as their author meant. Every command warns of the same ones. */
-import { nameInFile } from '../../../protocol/index.ts';
-import { withHint } from '../../../text/index.ts';
-import { shownPath } from '../../../text/yaml/index.ts';
+import { nameInFile } from '../../../node/protocol/index.ts';
+import { withHint } from '../../../support/text/index.ts';
+import { shownPath } from '../../../support/text/yaml/index.ts';
 import type { AppCommand, AppDefinition } from '../rules/app-types.ts';
 import {
   candidateMark,

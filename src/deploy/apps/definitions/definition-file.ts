@@ -1,8 +1,14 @@
 /** The one reader of a definition's text: YAML or JSON, with the line and the field of every mistake and of every doubt. */
 import * as z from 'zod';
-import { isObject, type Json, memberLabelName, nameInFile } from '../../../protocol/index.ts';
-import { didYouMean, nearestNames, showsValue } from '../../../text/index.ts';
-import { type FileProblem, problemsMax, shownPath, YamlFile, YamlValues } from '../../../text/yaml/index.ts';
+import { isObject, type Json, memberLabelName, nameInFile } from '../../../node/protocol/index.ts';
+import { didYouMean, nearestNames, showsValue } from '../../../support/text/index.ts';
+import {
+  type FileProblem,
+  problemsMax,
+  shownPath,
+  YamlFile,
+  YamlValues,
+} from '../../../support/text/yaml/index.ts';
 import { type AppDefinition, commandsOf, definitionFileBytesMax } from '../rules/index.ts';
 import { type Doubt, definitionDoubts } from './definition-doubts.ts';
 import {

@@ -1,6 +1,12 @@
 /** What one definition makes of one member's values, by the rules that the member itself applies, and what is wrong with the result. */
-import { exceedsBytes, isSealed, memberLabelName, memoized, secretMark } from '../../../protocol/index.ts';
-import type { SealedValue, Value } from '../../../protocol/types.ts';
+import {
+  exceedsBytes,
+  isSealed,
+  memberLabelName,
+  memoized,
+  secretMark,
+} from '../../../node/protocol/index.ts';
+import type { SealedValue, Value } from '../../../node/protocol/types.ts';
 import type { AppDefinition, AppParam, AppValues } from '../rules/app-types.ts';
 import { type AppProblem, boundValueProblem, commandsOf, hookValuesBytesMax } from '../rules/index.ts';
 import { fillHttpAddress } from './http-address.ts';

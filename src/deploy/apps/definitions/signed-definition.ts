@@ -3,10 +3,16 @@
 import { realpathSync } from 'node:fs';
 import { dirname, resolve, sep } from 'node:path';
 import { type Document, isMap, isSeq, parseDocument, Scalar, type Tags } from 'yaml';
-import { fileReason, readTextFile } from '../../../files/index.ts';
-import { isName, paramOfApp, type Result, type SignedApp, sourceAdvice } from '../../../protocol/index.ts';
-import { hasKeyMaterial, withoutCodeFence } from '../../../text/index.ts';
-import { describeProblems } from '../../../text/yaml/index.ts';
+import {
+  isName,
+  paramOfApp,
+  type Result,
+  type SignedApp,
+  sourceAdvice,
+} from '../../../node/protocol/index.ts';
+import { fileReason, readTextFile } from '../../../support/files/index.ts';
+import { hasKeyMaterial, withoutCodeFence } from '../../../support/text/index.ts';
+import { describeProblems } from '../../../support/text/yaml/index.ts';
 import { pinOfSource, type SourcePin } from '../../files/rules/source-pins.ts';
 import type { Environment } from '../host/hook-environment.ts';
 import { type AppDefinition, definitionFileBytesMax, templateFileBytesMax } from '../rules/index.ts';

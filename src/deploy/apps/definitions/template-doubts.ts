@@ -1,5 +1,5 @@
 /** Finds the parts of a valid template that will probably not be written as their author meant. */
-import { nameInFile } from '../../../protocol/index.ts';
+import { nameInFile } from '../../../node/protocol/index.ts';
 import type { AppParam } from '../rules/app-types.ts';
 import { falseFlag, trueFlag } from './template.ts';
 import { bracesHint, everyPart, lineAt, type Section, show, type Template } from './template-syntax.ts';

@@ -3,8 +3,8 @@
 import { constants, existsSync, realpathSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
-import { orElse, readBytes, readTextFile } from '../../../files/index.ts';
-import { withoutCodeFence } from '../../../text/index.ts';
+import { orElse, readBytes, readTextFile } from '../../../support/files/index.ts';
+import { withoutCodeFence } from '../../../support/text/index.ts';
 import {
   type AppDefinition,
   type AppRender,

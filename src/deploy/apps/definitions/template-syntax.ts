@@ -16,9 +16,9 @@ import {
   nameInFile,
   plainHelper,
   printable,
-} from '../../../protocol/index.ts';
-import type { Result } from '../../../protocol/types.ts';
-import { withHint } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Result } from '../../../node/protocol/types.ts';
+import { withHint } from '../../../support/text/index.ts';
 import { templateDepthMax } from '../rules/index.ts';
 
 export interface TemplateProblem {

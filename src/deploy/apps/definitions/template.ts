@@ -7,9 +7,9 @@ import {
   paramNameOf,
   readRecord,
   withCrlf,
-} from '../../../protocol/index.ts';
-import type { Json, Result } from '../../../protocol/types.ts';
-import { withHint } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Json, Result } from '../../../node/protocol/types.ts';
+import { withHint } from '../../../support/text/index.ts';
 import { type AppValues, renderedBytesMax } from '../rules/index.ts';
 import {
   attempt,

@@ -1,5 +1,5 @@
 /** What the leader and `check` find wrong with the maintenance windows of one member. */
-import type { Value } from '../../../protocol/types.ts';
+import type { Value } from '../../../node/protocol/types.ts';
 import { namedZone } from '../host/time-zones.ts';
 import { type AppProblem, readWindow, unknownZone } from '../rules/index.ts';
 

@@ -1,7 +1,7 @@
 /** Builds the error results of built-in actions. */
 
-import { errorCode, fileReason } from '../../../files/index.ts';
-import { printable } from '../../../protocol/index.ts';
+import { printable } from '../../../node/protocol/index.ts';
+import { errorCode, fileReason } from '../../../support/files/index.ts';
 import type { ActionFailure, ActionOutcome, Done } from '../../ports.ts';
 
 const shownCharactersMax = 512;

@@ -2,7 +2,7 @@
 
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, normalize } from 'node:path';
-import { orElse } from '../../../files/index.ts';
+import { orElse } from '../../../support/files/index.ts';
 import type {
   AppActions,
   Done,

@@ -5,11 +5,11 @@
 
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFileDurably } from '../../../files/index.ts';
-import { isSealedWith, readSecretKey, secretKeyFileName } from '../../../keys/secret-box/index.ts';
-import type { NodeLog, SecretBox } from '../../../ports/index.ts';
-import { errorText } from '../../../protocol/index.ts';
-import type { RecoveryFile } from '../../../store/index.ts';
+import { isSealedWith, readSecretKey, secretKeyFileName } from '../../../node/keys/secret-box/index.ts';
+import type { NodeLog, SecretBox } from '../../../node/ports/index.ts';
+import { errorText } from '../../../node/protocol/index.ts';
+import type { RecoveryFile } from '../../../node/store/index.ts';
+import { replaceFileDurably } from '../../../support/files/index.ts';
 import type { AppStore } from '../ports/app-store.ts';
 
 // g[impl healing.apps-key]

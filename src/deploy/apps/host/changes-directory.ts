@@ -5,8 +5,8 @@
  */
 
 import { join, resolve } from 'node:path';
-import { fileReason } from '../../../files/index.ts';
-import { openSecretBox } from '../../../keys/secret-box/index.ts';
+import { openSecretBox } from '../../../node/keys/secret-box/index.ts';
+import { fileReason } from '../../../support/files/index.ts';
 import type { FileSeals } from '../../ports.ts';
 import { type ClosableChanges, createAppChanges } from '../changes/app-changes.ts';
 import type { AppChangesParts } from '../changes/task-run.ts';

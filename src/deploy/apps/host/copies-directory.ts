@@ -11,7 +11,7 @@ import {
 import { mkdir, open, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { flushNames, hashOf, orElse, replaceFileDurably } from '../../../files/index.ts';
+import { flushNames, hashOf, orElse, replaceFileDurably } from '../../../support/files/index.ts';
 import { blockBytes, blocksOfFile, type ObjectRef } from '../../files/rules/manifest.ts';
 import type {
   ActionOutcome,

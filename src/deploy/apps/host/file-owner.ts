@@ -1,6 +1,6 @@
 /** The owner and the group that a file of a system app names. */
 import { existsSync, statSync } from 'node:fs';
-import { groupNamed, groupsOfUser, userNamed } from '../../../files/index.ts';
+import { groupNamed, groupsOfUser, userNamed } from '../../../support/files/index.ts';
 import type { FileOwner } from '../ports/app-actions.ts';
 import { type AppRender, directoriesAbove } from '../rules/index.ts';
 import { type Failed, failed } from './action-failure.ts';

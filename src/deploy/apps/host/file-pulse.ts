@@ -7,7 +7,7 @@
  */
 import { createHook } from 'node:async_hooks';
 import type { Readable } from 'node:stream';
-import type { Clock } from '../../../ports/index.ts';
+import type { Clock } from '../../../node/ports/index.ts';
 
 export const pulseMs = 1_000;
 /** Node's names for the requests of `node:fs`. */

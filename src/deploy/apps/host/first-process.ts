@@ -3,7 +3,7 @@
  * reaps only its own children, and the others would fill the process table.
  */
 
-import type { Clock, NodeLog } from '../../../ports/index.ts';
+import type { Clock, NodeLog } from '../../../node/ports/index.ts';
 import { otherProcesses, signalQuietly, statusOfProcess } from './leftover-processes.ts';
 import { systemCalls } from './system-calls.ts';
 

@@ -1,6 +1,6 @@
 /** Flushes the local file systems. A bare `sync` would also wait for a share whose server is gone, or for a FUSE program that hangs. */
 
-import { mountTable } from '../../../files/index.ts';
+import { mountTable } from '../../../support/files/index.ts';
 import type { ActionOutcome, Done, FlushRequest, HookEnd, HookRunner } from '../../ports.ts';
 import { runSystemProgram } from './system-program.ts';
 

@@ -1,6 +1,6 @@
 /** Collects the output of one run: its beginning, its end, and the number of bytes between them. */
 
-import { hideForms, secretMark } from '../../../protocol/index.ts';
+import { hideForms, secretMark } from '../../../node/protocol/index.ts';
 import type { HookEnd } from '../../ports.ts';
 import { outputGap } from '../rules/index.ts';
 import { byteForms, fromBytesText, toBytesText } from './secret-bytes.ts';

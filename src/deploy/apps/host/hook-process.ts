@@ -4,8 +4,8 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
-import { postponeCollection } from '../../../heap/index.ts';
-import type { Clock } from '../../../ports/index.ts';
+import type { Clock } from '../../../node/ports/index.ts';
+import { postponeCollection } from '../../../support/heap/index.ts';
 import type { HookEnd, HookHandler, HookRun } from '../../ports.ts';
 import { hookDrainMs, hookKillGraceMs, hookOutputBytesMax } from '../rules/index.ts';
 import { openInputFile } from './hook-input-file.ts';

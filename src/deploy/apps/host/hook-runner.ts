@@ -1,5 +1,5 @@
 /** The daemon's hook runner: child processes behind the port. */
-import type { Clock } from '../../../ports/index.ts';
+import type { Clock } from '../../../node/ports/index.ts';
 import type { HookHandler, HookRun, HookRunner } from '../../ports.ts';
 import { type Environment, proxySecrets, proxyVariables, scrubEnvironment } from './hook-environment.ts';
 import { memoryDirectoryDefault } from './hook-input-file.ts';

@@ -2,8 +2,8 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { syncDirectory } from '../../../files/index.ts';
-import type { SecretBox } from '../../../ports/index.ts';
+import type { SecretBox } from '../../../node/ports/index.ts';
+import { syncDirectory } from '../../../support/files/index.ts';
 import type { AppJournal, JournalEntry } from '../../ports.ts';
 import { failed, failedFile } from './action-failure.ts';
 import { readIfThere, writePrivately } from './state-files.ts';

@@ -6,8 +6,8 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, mkdir, open, readFile, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { diskOf, hashOf, replaceFileDurably, syncDirectory } from '../../../files/index.ts';
-import { isBinary } from '../../../text/index.ts';
+import { diskOf, hashOf, replaceFileDurably, syncDirectory } from '../../../support/files/index.ts';
+import { isBinary } from '../../../support/text/index.ts';
 import { type CopySecrets, copyWithoutSecrets } from './secret-bytes.ts';
 
 const keptFilesDirectoryName = 'overwritten';

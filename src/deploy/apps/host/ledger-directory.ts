@@ -1,7 +1,7 @@
 /** The ledger of each signed app: the files that it has written, and so may delete. */
 import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { hashOf, orElse, syncDirectory } from '../../../files/index.ts';
+import { hashOf, orElse, syncDirectory } from '../../../support/files/index.ts';
 import type { FileLedger, LedgerFile } from '../../ports.ts';
 import { appsIn, readIfThere, writePrivately } from './state-files.ts';
 

@@ -1,6 +1,6 @@
 /** Files with a secret that every user can read. An earlier release wrote them, or somebody has opened them since. */
-import type { Problem } from '../../../operator/index.ts';
-import { problemOf } from '../../../protocol/index.ts';
+import type { Problem } from '../../../node/operator/index.ts';
+import { problemOf } from '../../../node/protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 import { hasOpenSecret, isShutOff } from './render-file.ts';
 import { isOpen } from './replace-file.ts';

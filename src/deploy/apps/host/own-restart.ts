@@ -1,7 +1,7 @@
 /** Commands that have the service manager restart this node: they end the node, and would do so again at each try. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { orElse, readBytesUpTo } from '../../../files/index.ts';
+import { orElse, readBytesUpTo } from '../../../support/files/index.ts';
 import { shareOf } from './shares.ts';
 
 /** The name of the unit in Grove's package and documentation. */

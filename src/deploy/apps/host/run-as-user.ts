@@ -3,7 +3,7 @@
  * between the node and the command, so util-linux's `setpriv` does it. Each program on the way replaces itself with the next,
  * which leaves exit codes, signals and the time limit as for any command.
  */
-import { findAccount } from '../../../files/index.ts';
+import { findAccount } from '../../../support/files/index.ts';
 import type { HookRun, HookStartFailure } from '../../ports.ts';
 import { missingPart } from './start-failure.ts';
 

@@ -1,5 +1,10 @@
 /** Hides secrets in bytes, which may be no valid text: the output of a command, or a file that somebody edited. */
-import { decodedForms, hideForms, secretForms, secretLineCharactersMin } from '../../../protocol/index.ts';
+import {
+  decodedForms,
+  hideForms,
+  secretForms,
+  secretLineCharactersMin,
+} from '../../../node/protocol/index.ts';
 import { hideEarlierSecrets, hideOtherLines } from '../rules/index.ts';
 
 export interface CopySecrets {

@@ -2,7 +2,7 @@
 
 import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { mountTable, orElse } from '../../../files/index.ts';
+import { mountTable, orElse } from '../../../support/files/index.ts';
 import { type AppDefinition, commandsOf, trustedFilesOf } from '../rules/index.ts';
 import { sharePoints } from './flush-disks.ts';
 

@@ -1,8 +1,8 @@
 /** Explains to operators why a command could not start. */
 import { existsSync, statSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { errorCode, orElse } from '../../../files/index.ts';
-import { errorText, printable } from '../../../protocol/index.ts';
+import { errorText, printable } from '../../../node/protocol/index.ts';
+import { errorCode, orElse } from '../../../support/files/index.ts';
 import type { HookRun, HookStartFailure } from '../../ports.ts';
 import { hookRunIdPattern, hookStartBytesMax, hookStartStringBytesMax } from '../rules/index.ts';
 

@@ -1,7 +1,7 @@
 /** Reads and writes the private files in which each app has a part of its state. */
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { orElse, replaceFileDurably, syncDirectory } from '../../../files/index.ts';
+import { orElse, replaceFileDurably, syncDirectory } from '../../../support/files/index.ts';
 import type { AppFileRow, FileSeals, PackageNote, PackageNotes } from '../../ports.ts';
 import { failedFile } from './action-failure.ts';
 

@@ -5,8 +5,8 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { orElse } from '../../../files/index.ts';
-import { isTimeZone, utcOffsetMs } from '../../../text/index.ts';
+import { orElse } from '../../../support/files/index.ts';
+import { isTimeZone, utcOffsetMs } from '../../../support/text/index.ts';
 import { readZoneFile, readZoneRule, type UtcOffset } from '../rules/index.ts';
 
 const zonesDirectory = '/usr/share/zoneinfo';

@@ -5,7 +5,7 @@
 
 import { type FSWatcher, watch } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import { groupedBy } from '../../../protocol/index.ts';
+import { groupedBy } from '../../../node/protocol/index.ts';
 import { shareOf } from './shares.ts';
 
 /** The system allows a user a few thousand, for all programs together. */

@@ -1,5 +1,5 @@
 /** The named delays of the apps' machines and actors, in milliseconds. */
-import { backOffMs } from '../../../protocol/index.ts';
+import { backOffMs } from '../../../node/protocol/index.ts';
 
 export const appDelays = {
   /** Delay before the result of an operation is written again after a failed write. */

@@ -3,7 +3,7 @@
  * and back. None of them holds the value of a param: values stay in the store, and with the pending requests.
  */
 
-import type { Json, Refusal, Result } from '../../../protocol/index.ts';
+import type { Json, Refusal, Result } from '../../../node/protocol/index.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type { AppAsk, AppPhase, PhaseEvent } from '../rules/index.ts';
 

@@ -10,7 +10,7 @@ import { expectType } from '../../../../machines/changes.ts';
 import type { ChildHappened, ChildNews, ChildSettled } from '../../../../machines/child-events.ts';
 import { stopChild, withoutLog } from '../../../../machines/failed-child.ts';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
-import { appOfParam, type Refusal, refusalOf } from '../../../protocol/index.ts';
+import { appOfParam, type Refusal, refusalOf } from '../../../node/protocol/index.ts';
 import { appDelays, retryDelay } from './app-delays.ts';
 import {
   type AppGone,

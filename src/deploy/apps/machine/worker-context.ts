@@ -3,7 +3,7 @@
  * values.
  */
 
-import type { Json, Refusal } from '../../../protocol/types.ts';
+import type { Json, Refusal } from '../../../node/protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import type {
   AppFinding,

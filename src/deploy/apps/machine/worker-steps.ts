@@ -1,7 +1,7 @@
 /** The steps of an app's worker: pure functions that turn context and event into a new context and messages. */
 
 import { changing, type Step, sending } from '../../../../machines/step.ts';
-import type { Refusal } from '../../../protocol/types.ts';
+import type { Refusal } from '../../../node/protocol/types.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 import { retryDelay } from './app-delays.ts';
 import type { AppRequest, AppSettled, AppToApps, AppWork, TimedPhase } from './app-events.ts';

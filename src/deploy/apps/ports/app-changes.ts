@@ -8,7 +8,7 @@
  * After a crash or a power cut at any moment, `recover` leaves the files of one change or those from before it.
  */
 
-import type { FileNotice, SomeFiles } from '../../../protocol/index.ts';
+import type { FileNotice, SomeFiles } from '../../../node/protocol/index.ts';
 import type { AppDefinition, AppStepName, AppValues, HookReason, ParamChange } from '../rules/app-types.ts';
 import type { HookNews } from '../rules/hook-input.ts';
 import type { ActionOutcome, FileComparison, UnitRunState } from './app-actions.ts';

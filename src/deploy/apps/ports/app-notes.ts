@@ -1,5 +1,5 @@
 /** The notes of the changes that wait for another app or for a maintenance window, and those that a restore from a backup leaves. */
-import { declareNote, type GroveStore } from '../../../ports/index.ts';
+import { declareNote, type GroveStore } from '../../../node/ports/index.ts';
 
 export interface OrderWait {
   readonly app: string;

@@ -4,7 +4,7 @@
  * cannot tell them from others.
  */
 
-import type { Param, RequestActor } from '../../../protocol/types.ts';
+import type { Param, RequestActor } from '../../../node/protocol/types.ts';
 import type { AppDefinition, AppStepName, PendingRunReason } from '../rules/app-types.ts';
 import type { AppFacts, AppPlan, PhaseChange } from '../rules/index.ts';
 import type { AssignmentStore } from './signed-apps.ts';

@@ -1,6 +1,6 @@
 /** What the node's recovery file has of an app. */
 
-import { declareNote } from '../../../ports/index.ts';
+import { declareNote } from '../../../node/ports/index.ts';
 import type {
   AppDefinition,
   AppFacts,

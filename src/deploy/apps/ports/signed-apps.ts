@@ -1,6 +1,6 @@
 /** The ports for apps that the grove assigns: the verifier of signed definitions, and their part of the store. */
 
-import type { ReportedSigners, Result } from '../../../protocol/index.ts';
+import type { ReportedSigners, Result } from '../../../node/protocol/index.ts';
 import type { AppDefinition } from '../rules/app-types.ts';
 
 export interface OfferRefusal {

@@ -5,7 +5,7 @@ import {
   nameCharactersMax,
   paramValueBytesMax,
   payloadBytesMax,
-} from '../../../protocol/index.ts';
+} from '../../../node/protocol/index.ts';
 
 // A node.
 export const appsMax = 1_024;

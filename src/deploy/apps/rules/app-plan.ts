@@ -12,8 +12,8 @@ import {
   run,
   say,
   step,
-} from '../../../protocol/index.ts';
-import type { Param, Refusal, Result } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Param, Refusal, Result } from '../../../node/protocol/types.ts';
 import type { AppFacts } from './app-phase.ts';
 import { appValueProblem } from './app-safety.ts';
 import type {

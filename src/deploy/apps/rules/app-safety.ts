@@ -1,5 +1,5 @@
 /** The rules of a safe change: which values a param takes, how long a change waits, and how times are written. */
-import { paramValueProblem, sha256Hex } from '../../../protocol/index.ts';
+import { paramValueProblem, sha256Hex } from '../../../node/protocol/index.ts';
 import { restAfterRestartMs } from './app-limits.ts';
 import type { AppDefinition, AppParam } from './app-types.ts';
 

@@ -1,6 +1,6 @@
 /** The sources of a definition: the files, directories and packages that travel through the grove beside its signed text. */
 
-import type { Result } from '../../../protocol/types.ts';
+import type { Result } from '../../../node/protocol/types.ts';
 import type { SourcePin } from '../../files/rules/source-pins.ts';
 import type { AppDefinition, AppRender } from './app-types.ts';
 import { isCarriedPackage } from './packages.ts';

@@ -1,5 +1,5 @@
 /** The `prepare` with which a definition hands an existing path to the `owner` of an entry. */
-import { shellWord } from '../../../protocol/index.ts';
+import { shellWord } from '../../../node/protocol/index.ts';
 import { commandsOf, trustedFilesOf } from './app-fields.ts';
 import type { AppDefinition, AppRender } from './app-types.ts';
 import { filesRunBy, fullPath } from './command-files.ts';

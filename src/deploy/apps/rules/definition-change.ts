@@ -1,6 +1,6 @@
 /** Plans what a new definition changes in an existing app: which values and mappings stay, and what has to run. */
 
-import type { Refusal, Result } from '../../../protocol/types.ts';
+import type { Refusal, Result } from '../../../node/protocol/types.ts';
 import { appFields, fieldDefaults, fieldsWith, writtenName } from './app-fields.ts';
 import { type AppFacts, hasPrepare, isUnderWay, prepareMark } from './app-phase.ts';
 import { effectiveValues, type HeldApp, type HeldValue } from './app-plan.ts';

@@ -1,5 +1,5 @@
 /** What the checks of a change or a file find. */
-import type { Action } from '../../../protocol/index.ts';
+import type { Action } from '../../../node/protocol/index.ts';
 
 /** A mistake found before a member meets it. The leader's answers and `check` have the same. */
 export interface Finding {

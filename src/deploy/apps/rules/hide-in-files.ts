@@ -1,5 +1,5 @@
 /** Hides an app's secrets where only a part of one may stand: in a shortened output, a diff, and a file with earlier values. */
-import { hideForms, secretForms, secretLineCharactersMin, secretMark } from '../../../protocol/index.ts';
+import { hideForms, secretForms, secretLineCharactersMin, secretMark } from '../../../node/protocol/index.ts';
 import type { HeldApp } from './app-plan.ts';
 import { lineDiff } from './line-diff.ts';
 

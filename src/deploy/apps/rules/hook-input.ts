@@ -2,7 +2,7 @@
  * Builds the input of an app's command: all values as environment variables, and again as JSON on standard input.
  */
 
-import { paramNameOf, utf8Length } from '../../../protocol/index.ts';
+import { paramNameOf, utf8Length } from '../../../node/protocol/index.ts';
 import { hookValuesBytesMax } from './app-limits.ts';
 import type { AppValues, HookReason, ParamChange } from './app-types.ts';
 

@@ -6,7 +6,7 @@
  * start counts the unfinished or failed run before it. The count ends when one process begins that run a second time, when the
  * app works, and when somebody asks for something new. At three the app is stopped.
  */
-import { printable } from '../../../protocol/index.ts';
+import { printable } from '../../../node/protocol/index.ts';
 import {
   type AppFacts,
   type AppRunKind,

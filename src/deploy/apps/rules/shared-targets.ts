@@ -2,7 +2,7 @@
  * Finds files that more than one app writes. Each write replaces the other app's content without an error, so
  * operators are warned.
  */
-import { getOrInsert } from '../../../protocol/index.ts';
+import { getOrInsert } from '../../../node/protocol/index.ts';
 import { isDirectoryTarget, someFileOf } from './app-sources.ts';
 import type { AppDefinition } from './app-types.ts';
 

@@ -1,7 +1,7 @@
 /** What only reports read of `apps`: the version that an app runs and what it may wait for. */
 
-import type { Writer } from '../../../store/database.ts';
-import { limitSql } from '../../../store/limits.ts';
+import type { Writer } from '../../../node/store/database.ts';
+import { limitSql } from '../../../node/store/limits.ts';
 import type { AppListing, ListingRow } from '../ports/app-store.ts';
 import { hookTimeoutMsDefault } from '../rules/index.ts';
 

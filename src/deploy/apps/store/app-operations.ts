@@ -1,10 +1,10 @@
 /** `app_operations`: the newest operations of each app, with their results. */
 
-import { type RequestActor, shortOutput } from '../../../protocol/index.ts';
-import type { Connections, Writer } from '../../../store/database.ts';
-import { parseJson } from '../../../store/encoding.ts';
-import { boundedLimit, limitSql, operationsPerAppMax } from '../../../store/limits.ts';
-import { type Declared, reads, write } from '../../../store/write-needs.ts';
+import { type RequestActor, shortOutput } from '../../../node/protocol/index.ts';
+import type { Connections, Writer } from '../../../node/store/database.ts';
+import { parseJson } from '../../../node/store/encoding.ts';
+import { boundedLimit, limitSql, operationsPerAppMax } from '../../../node/store/limits.ts';
+import { type Declared, reads, write } from '../../../node/store/write-needs.ts';
 import type {
   AppStore,
   CheckResult,

@@ -1,8 +1,8 @@
 /** The columns of `apps` with the phase, the hold and the last good state, and the writing of one step of an app. */
 
-import type { Connections, SqlParameter, Writer } from '../../../store/database.ts';
-import { parseJson } from '../../../store/encoding.ts';
-import { type Declared, reads, write } from '../../../store/write-needs.ts';
+import type { Connections, SqlParameter, Writer } from '../../../node/store/database.ts';
+import { parseJson } from '../../../node/store/encoding.ts';
+import { type Declared, reads, write } from '../../../node/store/write-needs.ts';
 import type { DeployCommit } from '../../ports/deploy-commit.ts';
 import type { AppSafetyRow, AppStore } from '../ports/app-store.ts';
 import {

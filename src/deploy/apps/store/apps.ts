@@ -1,9 +1,9 @@
 /** `apps` and `app_params`: the definitions and values of the apps on this node. */
 
-import { assert } from '../../../protocol/index.ts';
-import type { Connections, Writer } from '../../../store/database.ts';
-import { parseJson } from '../../../store/encoding.ts';
-import { type Declared, reads, write } from '../../../store/write-needs.ts';
+import { assert } from '../../../node/protocol/index.ts';
+import type { Connections, Writer } from '../../../node/store/database.ts';
+import { parseJson } from '../../../node/store/encoding.ts';
+import { type Declared, reads, write } from '../../../node/store/write-needs.ts';
 import type {
   AppChange,
   AppFileRow,

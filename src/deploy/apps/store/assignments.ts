@@ -1,10 +1,10 @@
 /** `app_offers` and `app_left_values`, and how far each signed app has followed its param. */
 
-import type { ParamRow } from '../../../ports/store.ts';
-import { appOfParam, memoized } from '../../../protocol/index.ts';
-import type { Writer } from '../../../store/database.ts';
-import { parseJson } from '../../../store/encoding.ts';
-import { type Declared, reads, write } from '../../../store/write-needs.ts';
+import type { ParamRow } from '../../../node/ports/store.ts';
+import { appOfParam, memoized } from '../../../node/protocol/index.ts';
+import type { Writer } from '../../../node/store/database.ts';
+import { parseJson } from '../../../node/store/encoding.ts';
+import { type Declared, reads, write } from '../../../node/store/write-needs.ts';
 import type {
   AssignedText,
   Assignment,

@@ -5,7 +5,7 @@
  * removed apps, which may stand in a log.
  */
 
-import type { Writer } from '../../../store/database.ts';
+import type { Writer } from '../../../node/store/database.ts';
 import type { AppStore, LeftSecretRow, ReplacedSecretRow } from '../ports/app-store.ts';
 import { leftSecretsMax, replacedSecretsMax } from '../rules/index.ts';
 

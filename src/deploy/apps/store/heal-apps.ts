@@ -1,8 +1,8 @@
 /** Puts the apps of a recovery file into a database that lacks them. */
 
-import { healingNote } from '../../../ports/index.ts';
-import type { HealableState, LeaderState } from '../../../store/healing/recovery-state.ts';
-import type { SavedRows } from '../../../store/node-store.ts';
+import { healingNote } from '../../../node/ports/index.ts';
+import type { HealableState, LeaderState } from '../../../node/store/healing/recovery-state.ts';
+import type { SavedRows } from '../../../node/store/node-store.ts';
 import type { DeployStore } from '../../ports/deploy-store.ts';
 import { lostAppsNote, type RecordedApp, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import { completedFrom, withLosses } from './lost-apps.ts';

@@ -6,9 +6,9 @@
  * today. What must always hold: a part is taken only if it has the recorded hash, and a missing part is reported as lost.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { healingNote } from '../../../ports/index.ts';
-import type { Healing } from '../../../ports/store-care.ts';
-import { isParamKind, isSecretKind, type LostPart } from '../../../protocol/index.ts';
+import { healingNote } from '../../../node/ports/index.ts';
+import type { Healing } from '../../../node/ports/store-care.ts';
+import { isParamKind, isSecretKind, type LostPart } from '../../../node/protocol/index.ts';
 import type { AppStore, DeployStore } from '../../ports.ts';
 import { lostAppsNote, type RecordedApp } from '../ports/recorded-app.ts';
 import { createLocalApps, digestOf, type RecordedApps, recordedApp, shortHashOf } from './recorded-apps.ts';

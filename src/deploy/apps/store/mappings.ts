@@ -1,10 +1,10 @@
 /** `grove_param_mappings` and the row beside each: which app param follows which grove param, and how far it has come. */
 
-import type { ParamRow } from '../../../ports/store.ts';
-import { assert } from '../../../protocol/index.ts';
-import type { Writer } from '../../../store/database.ts';
-import { bytesToUuid } from '../../../store/encoding.ts';
-import { reads, write } from '../../../store/write-needs.ts';
+import type { ParamRow } from '../../../node/ports/store.ts';
+import { assert } from '../../../node/protocol/index.ts';
+import type { Writer } from '../../../node/store/database.ts';
+import { bytesToUuid } from '../../../node/store/encoding.ts';
+import { reads, write } from '../../../node/store/write-needs.ts';
 import type {
   AppChange,
   AppRedefinition,

@@ -1,8 +1,8 @@
 /** The apps' part of a node's recovery file. `revive-app.ts` reads it back. */
 
-import { hashOf } from '../../../files/index.ts';
-import { blockBytes } from '../../../store/healing/recovery-file.ts';
-import type { LocalState } from '../../../store/healing/recovery-state.ts';
+import { blockBytes } from '../../../node/store/healing/recovery-file.ts';
+import type { LocalState } from '../../../node/store/healing/recovery-state.ts';
+import { hashOf } from '../../../support/files/index.ts';
 import type { AppRow, AppStore, RecordedApp, RecordedValue, UnconfirmedChange } from '../../ports.ts';
 import {
   type AppDefinition,

@@ -6,10 +6,10 @@
  * Without a recovery file the machine may be another one, on which no command has run yet. Each app then runs once, as `outdated-backup.ts` says.
  */
 
-import type { RejoinRoute } from '../../../ports/store-care.ts';
-import { confirmedVersion, isLater } from '../../../protocol/index.ts';
-import { holdApps } from '../../../store/healing/heal.ts';
-import type { NodeStore, RecoveryState } from '../../../store/index.ts';
+import type { RejoinRoute } from '../../../node/ports/store-care.ts';
+import { confirmedVersion, isLater } from '../../../node/protocol/index.ts';
+import { holdApps } from '../../../node/store/healing/heal.ts';
+import type { NodeStore, RecoveryState } from '../../../node/store/index.ts';
 import type { DeployTables } from '../../ports.ts';
 import { restoredAtNote, restoredMark, restoreNote } from '../ports/app-notes.ts';
 import { lostAppsNote, type RecordedApp, unconfirmedAppsNote } from '../ports/recorded-app.ts';

@@ -8,10 +8,10 @@
  * An app with `on_drift: report` gets no such repair, which would overwrite an edit. The comparison of its files reports what differs.
  */
 
-import { healingNote, type NotesAccess } from '../../../ports/index.ts';
-import { assert } from '../../../protocol/index.ts';
-import type { SqlConnection } from '../../../store/database.ts';
-import { type Declared, write } from '../../../store/write-needs.ts';
+import { healingNote, type NotesAccess } from '../../../node/ports/index.ts';
+import { assert } from '../../../node/protocol/index.ts';
+import type { SqlConnection } from '../../../node/store/database.ts';
+import { type Declared, write } from '../../../node/store/write-needs.ts';
 import type { AppChange, AppRow, AppStore } from '../ports/app-store.ts';
 import { lostAppsNote, type RecordedApp, unconfirmedAppsNote } from '../ports/recorded-app.ts';
 import {

@@ -3,7 +3,7 @@
  * not run the apps. So the list is stored in the database. Losing the list only makes the next transfer larger.
  */
 
-import { declareNote } from '../../../ports/index.ts';
+import { declareNote } from '../../../node/ports/index.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { BaseFinder, type Sketch } from '../rules/block-sketch.ts';
 import { basesBetween, predecessorOf } from '../rules/delta-bases.ts';

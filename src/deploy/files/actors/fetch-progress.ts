@@ -1,5 +1,5 @@
 /** How the fetch of some sources stands, as a report says it. Each change costs a report on a metered line, so the figures are coarse. */
-import type { FetchProgress } from '../../../protocol/index.ts';
+import type { FetchProgress } from '../../../node/protocol/index.ts';
 import type { SourceState } from './node-sources.ts';
 
 export interface FetchTrouble {

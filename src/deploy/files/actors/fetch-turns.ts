@@ -1,6 +1,6 @@
 /** All fetches of a node share one line, so they share one window, and take turns with their requests. */
 
-import type { Clock } from '../../../ports/index.ts';
+import type { Clock } from '../../../node/ports/index.ts';
 import { FetchWindow, RateCap } from '../rules/file-pace.ts';
 
 /** Bounds the requests for tiny files, which hardly fill the window. */

@@ -2,7 +2,7 @@
 import type { EventObject } from 'xstate';
 import { callbackActor, whenStoreFails } from '../../../../actors/index.ts';
 import { type Notices, noticesOf } from '../../../../actors/notice-board.ts';
-import { isHub } from '../../../protocol/index.ts';
+import { isHub } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { SourcesLacking } from '../machine/file-events.ts';
 import { type AppSource, namedSources, namedSourcesMax } from '../rules/source-pins.ts';

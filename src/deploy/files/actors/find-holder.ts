@@ -9,7 +9,7 @@ import type { EventObject } from 'xstate';
 import { callbackActor, noticesOf } from '../../../../actors/index.ts';
 import type { FetchStranded } from '../../../../machines/dial/dial-events.ts';
 import { dialLoopName, sendFrom } from '../../../../machines/index.ts';
-import { nextHopOf } from '../../../protocol/index.ts';
+import { nextHopOf } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type { FetchInput, PeerInput, RestInput, SeekInput } from '../machine/fetch-machine.ts';
 import type { FetchEvent } from '../machine/file-events.ts';

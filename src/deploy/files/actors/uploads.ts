@@ -4,7 +4,7 @@
  */
 
 import type { LifeNotice } from '../../../../machines/notices.ts';
-import { type Refusal, type Result, refuse } from '../../../protocol/index.ts';
+import { type Refusal, type Result, refuse } from '../../../node/protocol/index.ts';
 import type { Needs } from '../../actors/resources.ts';
 import type {
   FetchOutcome,

@@ -8,7 +8,7 @@
 
 import { assign, cancel, enqueueActions, setup } from 'xstate';
 import { unprovidedActor } from '../../../../machines/unprovided.ts';
-import { backOffMs } from '../../../protocol/index.ts';
+import { backOffMs } from '../../../node/protocol/index.ts';
 import type { FetchEvent } from './file-events.ts';
 
 export interface FetchInput {

@@ -1,6 +1,6 @@
 /** How the operator interface brings sources into the leader's block store. No method throws. */
 
-import type { Refusal, Result } from '../../../protocol/types.ts';
+import type { Refusal, Result } from '../../../node/protocol/types.ts';
 import type { ObjectRef } from '../rules/manifest.ts';
 
 export interface LackingObject extends ObjectRef {

@@ -5,7 +5,7 @@
  * content has equal hashes at any offset. So a node that lacks a block needs only its sketch to choose among the blocks that it has.
  * A wrong sketch costs only bytes.
  */
-import { dataViewOf } from '../../../protocol/index.ts';
+import { dataViewOf } from '../../../node/protocol/index.ts';
 import { basesMax } from './file-frames.ts';
 import type { ObjectRef } from './manifest.ts';
 

@@ -1,5 +1,5 @@
 /** Which earlier source, and which of its blocks, probably resemble a new one. A wrong guess costs only bytes. */
-import { groupedBy } from '../../../protocol/index.ts';
+import { groupedBy } from '../../../node/protocol/index.ts';
 import type { BaseCandidates } from './block-sketch.ts';
 import { basesMax } from './file-frames.ts';
 import { blockBytes, blocksOfFile, type Manifest, type ObjectRef, type SourceFile } from './manifest.ts';

@@ -6,7 +6,7 @@
  * program differs in thousands of addresses with equal stretches between them, so most steps keep the distance and compress very well.
  * Numbers are LEB128, and the signed one is zigzag-encoded.
  */
-import { dataViewOf, joinBytes } from '../../../protocol/index.ts';
+import { dataViewOf, joinBytes } from '../../../node/protocol/index.ts';
 
 /** The base is indexed by the hash of `keyBytes` at every `strideBytes`. */
 const keyBytes = 16;

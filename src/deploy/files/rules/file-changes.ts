@@ -1,5 +1,5 @@
 /** The files that differ between two states of a source. */
-import { printable } from '../../../protocol/index.ts';
+import { printable } from '../../../node/protocol/index.ts';
 import type { Manifest, SourceFile } from './manifest.ts';
 
 type FileChanges = { readonly [Kind in 'added' | 'changed' | 'deleted']: readonly string[] };

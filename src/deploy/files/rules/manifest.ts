@@ -8,7 +8,7 @@
  * Form 2 has room for links and for more files. Its paths begin with the number of directories that they share with the line before,
  * and leave these out. A link is `l 0 -`, its path, a tab and its text. Grove 0.6.0 reads only form 1, so a source has form 1 if it fits.
  */
-import { exceedsBytes, type Result, utf8Bytes } from '../../../protocol/index.ts';
+import { exceedsBytes, type Result, utf8Bytes } from '../../../node/protocol/index.ts';
 
 export const blockBytes = 262_144;
 export const sourceBytesMax = 1_073_741_824;

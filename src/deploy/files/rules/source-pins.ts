@@ -6,7 +6,7 @@
  * definition. Such a pin only lets a node store and pass on blocks: a member places files by the pins of a verified definition.
  */
 
-import { appValues, type Payload, readSignedApp, withAllTried } from '../../../protocol/index.ts';
+import { appValues, type Payload, readSignedApp, withAllTried } from '../../../node/protocol/index.ts';
 import { manifestBytesMax, type ObjectRef } from './manifest.ts';
 
 /** Of one version. Nobody relays further ones. */

@@ -1,8 +1,8 @@
 /** Creates the ports for apps: commands, files, signals and the key of the secrets. */
 
 import { resolve } from 'node:path';
-import { openSecretBox } from '../../../keys/secret-box/index.ts';
-import type { NodeLog } from '../../../ports/index.ts';
+import { openSecretBox } from '../../../node/keys/secret-box/index.ts';
+import type { NodeLog } from '../../../node/ports/index.ts';
 import { beFirstProcess } from '../../apps/host/first-process.ts';
 import { createAppActions } from '../../apps/index.ts';
 import type { FileSeals } from '../../ports.ts';

@@ -1,8 +1,8 @@
 /** The daemon's port for signed definitions: it passes offers on, and watches root's list of signers. */
 import { accessSync, constants } from 'node:fs';
 import { dirname } from 'node:path';
-import { isCode } from '../../../files/index.ts';
-import { type ReportedSigners, readSignedApp, reportedSigners } from '../../../protocol/index.ts';
+import { type ReportedSigners, readSignedApp, reportedSigners } from '../../../node/protocol/index.ts';
+import { isCode } from '../../../support/files/index.ts';
 import {
   assignedDefinition,
   definitionSchemas,

@@ -1,8 +1,8 @@
 /** Notices a dpkg that stays broken. apt then fails for every app, for security updates and for Grove's own upgrade. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Problem } from '../../../operator/index.ts';
-import { problemOf } from '../../../protocol/index.ts';
+import type { Problem } from '../../../node/operator/index.ts';
+import { problemOf } from '../../../node/protocol/index.ts';
 
 /** An undo gets this many looks to mend what its change has broken. */
 const looksForBroken = 3;

@@ -5,9 +5,9 @@
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Problem, packageRoot } from '../../../operator/index.ts';
-import type { Clock, HelperState, Host } from '../../../ports/index.ts';
-import { problemOf, type Refusal, type Refused } from '../../../protocol/index.ts';
+import { type Problem, packageRoot } from '../../../node/operator/index.ts';
+import type { Clock, HelperState, Host } from '../../../node/ports/index.ts';
+import { problemOf, type Refusal, type Refused } from '../../../node/protocol/index.ts';
 import { appSignersPath, definitionToJson } from '../../apps/index.ts';
 import type { AppAsk, AppDefinition } from '../../apps/rules/app-types.ts';
 import type { AppChanges, Comparison, DefinitionVerifier, FileSeals, Offer } from '../../ports.ts';

@@ -13,8 +13,8 @@ import {
   takenBackKey,
   withFileFacts,
   withLevels,
-} from '../../../protocol/index.ts';
-import type { FileFacts, Payload, Place, SettingsEdit, TakenBack } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { FileFacts, Payload, Place, SettingsEdit, TakenBack } from '../../../node/protocol/types.ts';
 import type { DeployNode } from '../../method.ts';
 import type { SettingsRequest } from '../contract/params.ts';
 

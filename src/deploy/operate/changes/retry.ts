@@ -1,7 +1,7 @@
 /** Asks members to try again what they undid or failed: by `retry`, and by `set` of a value that they have undone. `restart` and `apps resume` travel the same way. */
 
-import { type ChangeOptions, change, namingTheLeader, numbered } from '../../../operator/change.ts';
-import { type NamedMember, Names, wantedVersion } from '../../../operator/index.ts';
+import { type ChangeOptions, change, namingTheLeader, numbered } from '../../../node/operator/change.ts';
+import { type NamedMember, Names, wantedVersion } from '../../../node/operator/index.ts';
 import {
   allValues,
   describeRetry,
@@ -11,9 +11,9 @@ import {
   type Objections,
   type Refused,
   refuse,
-} from '../../../protocol/index.ts';
-import type { Payload, Place, Refusal, Result, RetryScope, Value } from '../../../protocol/types.ts';
-import { didYouMean, naturalOrder } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, Place, Refusal, Result, RetryScope, Value } from '../../../node/protocol/types.ts';
+import { didYouMean, naturalOrder } from '../../../support/text/index.ts';
 import type { DeployCaller } from '../../method.ts';
 import type { RetriedMembers } from '../contract/change-results.ts';
 import type { Published, Restarted, Resumed, Retried } from '../contract/publish-results.ts';

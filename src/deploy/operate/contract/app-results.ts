@@ -1,7 +1,7 @@
 /** The state of apps and mappings in the answers. */
 
-import type { ValueSource } from '../../../operator/settings/types.ts';
-import type { AppHealth, FetchProgress, ParamKind, RequestActor } from '../../../protocol/index.ts';
+import type { ValueSource } from '../../../node/operator/settings/types.ts';
+import type { AppHealth, FetchProgress, ParamKind, RequestActor } from '../../../node/protocol/index.ts';
 import type { AppPreviewView } from '../../apps/rules/app-difference.ts';
 import type { AppDefinition } from '../../apps/rules/app-types.ts';
 

@@ -1,8 +1,8 @@
 /** What the members' reports say about their apps, and about the signing keys that they trust. */
 
-import type { NamedMember, ValueSource } from '../../../operator/settings/types.ts';
-import type { FetchProgress, NextSteps, ShownSigners } from '../../../protocol/index.ts';
-import type { FleetState } from '../../../text/fleet-words.ts';
+import type { NamedMember, ValueSource } from '../../../node/operator/settings/types.ts';
+import type { FetchProgress, NextSteps, ShownSigners } from '../../../node/protocol/index.ts';
+import type { FleetState } from '../../../support/text/fleet-words.ts';
 import type { ReleaseLog } from '../../rules.ts';
 
 /** A value that an app runs with. */

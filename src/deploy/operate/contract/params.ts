@@ -1,7 +1,7 @@
 /** The parameters of the methods that publish params, and of those that can try a change first. */
 import * as z from 'zod';
-import { applyChangesMax, secretReadersMax } from '../../../operator/limits.ts';
-import { changeOptions, sha256Schema } from '../../../operator/params.ts';
+import { applyChangesMax, secretReadersMax } from '../../../node/operator/limits.ts';
+import { changeOptions, sha256Schema } from '../../../node/operator/params.ts';
 import {
   countSchema,
   hashSchema,
@@ -9,8 +9,8 @@ import {
   nameSchema,
   paramNameSchema,
   seqSchema,
-} from '../../../operator/schemas.ts';
-import { bakeSecondsMax, groveParamKinds } from '../../../protocol/index.ts';
+} from '../../../node/operator/schemas.ts';
+import { bakeSecondsMax, groveParamKinds } from '../../../node/protocol/index.ts';
 import { wavesMax } from '../../rules.ts';
 
 const waveSchema = z.union(

@@ -1,7 +1,7 @@
 /** The answers about published changes, for the operator interface and for embedding programs. */
 
-import type { Changed, SecretReaders, ValueSource } from '../../../operator/index.ts';
-import type { HistoryChange, Param, ShownGuard, Wording } from '../../../protocol/index.ts';
+import type { Changed, SecretReaders, ValueSource } from '../../../node/operator/index.ts';
+import type { HistoryChange, Param, ShownGuard, Wording } from '../../../node/protocol/index.ts';
 import type { Finding } from '../../apps/rules/index.ts';
 import type { Concern } from '../../rollouts/rules/concerned-members.ts';
 import type { RestartedMembers, ResumedMembers, RetriedMembers, UnfollowedName } from './change-results.ts';

@@ -1,6 +1,6 @@
 /** The answers about the history and the ways back. */
-import type { AskedBy, HistoryEntry, ValueSource } from '../../../operator/index.ts';
-import type { HistoryChange } from '../../../protocol/types.ts';
+import type { AskedBy, HistoryEntry, ValueSource } from '../../../node/operator/index.ts';
+import type { HistoryChange } from '../../../node/protocol/types.ts';
 import type { JudgedRelease, Release } from './fleet-results.ts';
 import type { Answered, Published } from './publish-results.ts';
 

@@ -1,8 +1,8 @@
 /** The state of members and of a rollout, as operators see it. */
 
-import type { NamedMember } from '../../../operator/settings/types.ts';
-import type { AppTrouble, FetchProgress, NextSteps, TextForm } from '../../../protocol/index.ts';
-import type { ReportedApps } from '../../../protocol/types.ts';
+import type { NamedMember } from '../../../node/operator/settings/types.ts';
+import type { AppTrouble, FetchProgress, NextSteps, TextForm } from '../../../node/protocol/index.ts';
+import type { ReportedApps } from '../../../node/protocol/types.ts';
 import type { MemberState, Outcome } from '../../rules.ts';
 import type { MemberMachine } from './fleet-results.ts';
 

@@ -1,7 +1,7 @@
 /** What a wait ends with. */
 import type { AnswerOf } from '../../../daemon/methods/index.ts';
-import type { OperatorFailure } from '../../../operator/operator-error.ts';
-import type { Json, Refusal } from '../../../protocol/types.ts';
+import type { OperatorFailure } from '../../../node/operator/operator-error.ts';
+import type { Json, Refusal } from '../../../node/protocol/types.ts';
 import type { ChangeProgress } from '../../rollouts/rules/change-progress.ts';
 import type { WaitEnd, WaitState } from '../../rollouts/rules/wait-end.ts';
 

@@ -1,9 +1,16 @@
 /** Finds the members that a request to retry, restart or resume is for, from their reports. */
 
 import { delay } from '../../../../actors/index.ts';
-import { currentPayload, knownReports } from '../../../operator/grove-view.ts';
-import { askedBy, changedNames, clockKey, listedApp, refusalOf, withOnly } from '../../../protocol/index.ts';
-import type { Payload, Refusal, Result, RetryScope } from '../../../protocol/types.ts';
+import { currentPayload, knownReports } from '../../../node/operator/grove-view.ts';
+import {
+  askedBy,
+  changedNames,
+  clockKey,
+  listedApp,
+  refusalOf,
+  withOnly,
+} from '../../../node/protocol/index.ts';
+import type { Payload, Refusal, Result, RetryScope } from '../../../node/protocol/types.ts';
 import type { DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import {

@@ -1,5 +1,5 @@
 /** The values that a request names. A request that publishes nothing is judged by these values, so that repeating a failed request does not succeed. */
-import { paramOfApp, placeOf } from '../../../protocol/index.ts';
+import { paramOfApp, placeOf } from '../../../node/protocol/index.ts';
 import type { AskedValue, Published } from '../contract/publish-results.ts';
 import type { RolledBack } from '../contract/release-results.ts';
 

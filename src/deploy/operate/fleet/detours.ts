@@ -2,8 +2,8 @@
  * Other routes to a member, for when the usual one is silent. A report names only one link of its author, so the leader has to guess: it
  * tries the likeliest hubs, and a hub without such a link drops the question.
  */
-import { canBeDialled } from '../../../operator/invite-builder.ts';
-import { detailsOf, isRoute, upstreamPrefixOf } from '../../../protocol/index.ts';
+import { canBeDialled } from '../../../node/operator/invite-builder.ts';
+import { detailsOf, isRoute, upstreamPrefixOf } from '../../../node/protocol/index.ts';
 import type { DeployCall } from '../../method.ts';
 import type { JudgedMember } from '../../rules.ts';
 import { routeTo } from './diagnose.ts';

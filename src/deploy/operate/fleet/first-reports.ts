@@ -1,6 +1,6 @@
 /** Waits for the first reports of members that have just linked. */
 
-import { connectedPeers, isTrueSoon, knownReports } from '../../../operator/index.ts';
+import { connectedPeers, isTrueSoon, knownReports } from '../../../node/operator/index.ts';
 import type { DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';
 import type { JudgedMember } from '../../rules.ts';

@@ -1,8 +1,13 @@
 /** Which followed params do not exist, which members follow a param, and which params no member follows, in an app or a watcher, by the members' reports. */
 
-import { currentPayload, knownAddresses, knownReports, memberName } from '../../../operator/grove-view.ts';
-import type { ParamStatus } from '../../../operator/results.ts';
-import type { Problem } from '../../../operator/served-node.ts';
+import {
+  currentPayload,
+  knownAddresses,
+  knownReports,
+  memberName,
+} from '../../../node/operator/grove-view.ts';
+import type { ParamStatus } from '../../../node/operator/results.ts';
+import type { Problem } from '../../../node/operator/served-node.ts';
 import {
   allValues,
   appValues,
@@ -21,9 +26,9 @@ import {
   type RelayState,
   secretNames,
   valuesOf,
-} from '../../../protocol/index.ts';
-import type { HistoryChange, Payload } from '../../../protocol/types.ts';
-import { editDistance, oneEditAway, secretIn } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { HistoryChange, Payload } from '../../../node/protocol/types.ts';
+import { editDistance, oneEditAway, secretIn } from '../../../support/text/index.ts';
 import { assignedDefinition, followedBy } from '../../apps/index.ts';
 import type { DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';

@@ -9,7 +9,7 @@ import {
   knownReports,
   type NamedMember,
   type Problem,
-} from '../../../operator/index.ts';
+} from '../../../node/operator/index.ts';
 import {
   appOfParam,
   appValues,
@@ -30,9 +30,9 @@ import {
   shownSigners,
   signedListProblem,
   signersText,
-} from '../../../protocol/index.ts';
-import type { Payload, Refusal, Result } from '../../../protocol/types.ts';
-import { naturalOrder } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, Refusal, Result } from '../../../node/protocol/types.ts';
+import { naturalOrder } from '../../../support/text/index.ts';
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../apps/index.ts';
 import type { DeployView } from '../../method.ts';
 import type { GroveSigners, MemberSigners } from '../contract/fleet-results.ts';

@@ -1,12 +1,12 @@
 /** The history as operators get it: with who asked for each version, with the releases of apps, and narrowed to one param. */
 
 import * as z from 'zod';
-import { type HistoryEntry, historyEntriesMax, historyOf } from '../../../operator/index.ts';
-import type { ParsedBy } from '../../../operator/method.ts';
-import { countSchema, paramNameSchema, seqSchema } from '../../../operator/schemas.ts';
-import { whoAsked } from '../../../operator/who-asked.ts';
-import { appOfParam, comparedValue, readSignedApp } from '../../../protocol/index.ts';
-import type { HistoryChange, Refusal, Result } from '../../../protocol/types.ts';
+import { type HistoryEntry, historyEntriesMax, historyOf } from '../../../node/operator/index.ts';
+import type { ParsedBy } from '../../../node/operator/method.ts';
+import { countSchema, paramNameSchema, seqSchema } from '../../../node/operator/schemas.ts';
+import { whoAsked } from '../../../node/operator/who-asked.ts';
+import { appOfParam, comparedValue, readSignedApp } from '../../../node/protocol/index.ts';
+import type { HistoryChange, Refusal, Result } from '../../../node/protocol/types.ts';
 import type { DeployCaller, DeployNode } from '../../method.ts';
 import { appChangesAt } from '../../releases/actors/app-changes-at.ts';
 import { fileChangeLines, fileChanges, type ObjectRef, pinsIn, readManifest } from '../../rules.ts';

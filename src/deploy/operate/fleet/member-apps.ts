@@ -8,9 +8,9 @@ import {
   type ListedApp,
   listedAppsOf,
   type Wording,
-} from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
-import { earlierDefinitionText, type FleetState, fleetStates } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
+import { earlierDefinitionText, type FleetState, fleetStates } from '../../../support/text/index.ts';
 import { fleetStateOf } from '../../apps/rules/index.ts';
 import { appObstacle, type JudgedMember, keepsOutput, openingText, troubleReason } from '../../rules.ts';
 import type { FleetGap, MemberApp, SignedDefinition } from '../contract/fleet-results.ts';

@@ -5,8 +5,8 @@
  * value must not succeed with that number.
  */
 import { whenStoreFails } from '../../../../actors/index.ts';
-import { declareNote } from '../../../ports/index.ts';
-import type { Refusal, Result } from '../../../protocol/types.ts';
+import { declareNote } from '../../../node/ports/index.ts';
+import type { Refusal, Result } from '../../../node/protocol/types.ts';
 import type { DeployCall, DeployView } from '../../method.ts';
 import type { Answered, AskedValue, Published } from '../contract/publish-results.ts';
 import { askedValues } from './asked-values.ts';

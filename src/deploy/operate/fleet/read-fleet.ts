@@ -1,7 +1,7 @@
 /** Counts the apps in the members' reports. A grove may have ten thousand apps, so the count yields to the event loop. */
 
-import { currentPayload, knownReports, ledVersion } from '../../../operator/grove-view.ts';
-import { type Turns, turnsOn } from '../../../operator/turns.ts';
+import { currentPayload, knownReports, ledVersion } from '../../../node/operator/grove-view.ts';
+import { type Turns, turnsOn } from '../../../node/operator/turns.ts';
 import {
   countEach,
   detailsOf,
@@ -12,9 +12,9 @@ import {
   parseTimestamp,
   refusalOf,
   shownSigners,
-} from '../../../protocol/index.ts';
-import type { Payload, Refusal, Result } from '../../../protocol/types.ts';
-import { fleetStates, isRetriable, naturalOrder } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, Refusal, Result } from '../../../node/protocol/types.ts';
+import { fleetStates, isRetriable, naturalOrder } from '../../../support/text/index.ts';
 import { fleetStateOf } from '../../apps/rules/index.ts';
 import type { DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';

@@ -5,9 +5,9 @@
  * The page asks every few seconds, so such a version is read once, and the names are put together once for each version in force.
  */
 import { allHeads } from '../../../../actors/index.ts';
-import { cacheKeyOf, StoreCache } from '../../../operator/history-cache.ts';
-import { turnsOn } from '../../../operator/turns.ts';
-import type { VersionHead } from '../../../ports/index.ts';
+import { cacheKeyOf, StoreCache } from '../../../node/operator/history-cache.ts';
+import { turnsOn } from '../../../node/operator/turns.ts';
+import type { VersionHead } from '../../../node/ports/index.ts';
 import {
   appValues,
   definitionIn,
@@ -18,7 +18,7 @@ import {
   sha256Hex,
   shortDigest,
   utf8Bytes,
-} from '../../../protocol/index.ts';
+} from '../../../node/protocol/index.ts';
 import type { DeployView } from '../../method.ts';
 import type { DeployStore } from '../../ports.ts';
 import { appChangesAt } from '../../releases/actors/app-changes-at.ts';

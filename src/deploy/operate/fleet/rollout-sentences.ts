@@ -1,6 +1,12 @@
 /** The sentences that `status` and the page begin with: of the whole grove on the leader, and of itself on a member. */
 import type { Membership } from '../../../../machines/events.ts';
-import { connectedPeers, futurePayload, knownLinks, knownReports, stateOf } from '../../../operator/index.ts';
+import {
+  connectedPeers,
+  futurePayload,
+  knownLinks,
+  knownReports,
+  stateOf,
+} from '../../../node/operator/index.ts';
 import {
   ctlStep,
   isLater,
@@ -10,8 +16,8 @@ import {
   run,
   say,
   type Wording,
-} from '../../../protocol/index.ts';
-import { spanText } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import { spanText } from '../../../support/text/index.ts';
 import type { DeployView } from '../../method.ts';
 import { blamesAny } from '../../rules.ts';
 import type { MemberStatus, RolloutSentence } from '../contract/rollout-results.ts';

@@ -1,8 +1,8 @@
 /** Finds the signed definition that an app runs, and names it. A report has only the start of a digest, and none for the assigned definition. */
 
-import type { Turns } from '../../../operator/turns.ts';
-import { definitionIn, groupedBy, paramOfApp, shortDigest, valueAt } from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+import type { Turns } from '../../../node/operator/turns.ts';
+import { definitionIn, groupedBy, paramOfApp, shortDigest, valueAt } from '../../../node/protocol/index.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
 import type { DeployView } from '../../method.ts';
 import { reportedDefinitions } from '../../releases/actors/reported-definitions.ts';
 import { definitionOutcome, troublesOf } from '../../rules.ts';

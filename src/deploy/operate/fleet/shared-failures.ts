@@ -8,9 +8,9 @@ import {
   nextSteps,
   say,
   type Wording,
-} from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
-import { naturalOrder } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
+import { naturalOrder } from '../../../support/text/index.ts';
 import type { DeployView } from '../../method.ts';
 import {
   awaitsCure,

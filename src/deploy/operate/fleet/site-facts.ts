@@ -1,6 +1,6 @@
 /** A member's machine and its repaired edits, dated by this node's clock. Those of this node itself are read now. */
 
-import { knownReports } from '../../../operator/grove-view.ts';
+import { knownReports } from '../../../node/operator/grove-view.ts';
 import {
   formatTimestamp,
   futureToleranceMs,
@@ -8,7 +8,7 @@ import {
   listedAppsOf,
   relayTimes,
   siteFactsOf,
-} from '../../../protocol/index.ts';
+} from '../../../node/protocol/index.ts';
 import type { DeployView } from '../../method.ts';
 import type { JudgedMember } from '../../rules.ts';
 import type { MemberApp, MemberMachine } from '../contract/fleet-results.ts';

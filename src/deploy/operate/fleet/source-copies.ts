@@ -1,7 +1,7 @@
 /** The sources that this node should hold for others and lacks, and those of which only the leader has a copy. */
 
-import { type Advice, currentPayload, knownReports, type Problem } from '../../../operator/index.ts';
-import { appOfParam, appValues, problemOf, unheldSources } from '../../../protocol/index.ts';
+import { type Advice, currentPayload, knownReports, type Problem } from '../../../node/operator/index.ts';
+import { appOfParam, appValues, problemOf, unheldSources } from '../../../node/protocol/index.ts';
 import { assignedDefinition } from '../../apps/index.ts';
 import { fetchTroubleOf } from '../../files/actors/fetch-progress.ts';
 import type { DeployView } from '../../method.ts';

@@ -21,8 +21,8 @@ import {
   scopeOf,
   secretNames,
   withParamsOnly,
-} from '../../../protocol/index.ts';
-import type { Group, Payload, Place, Value } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Group, Payload, Place, Value } from '../../../node/protocol/types.ts';
 import type { DeployStore, StoredScope } from '../../ports.ts';
 import { type FailedInForce, failedValuesNote } from '../../releases/actors/failed-values.ts';
 import { type EffectOf, suspectsMax, type VersionEffect } from '../../rules.ts';

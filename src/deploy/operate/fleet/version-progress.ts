@@ -1,9 +1,9 @@
 /** How the change of one version stands on the members, for a command that waits. */
 
-import { currentPayload, Names, wantedVersion } from '../../../operator/index.ts';
-import type { ParsedBy } from '../../../operator/method.ts';
-import { entriesDown } from '../../../operator/read-history.ts';
-import type { GroveStore } from '../../../ports/index.ts';
+import { currentPayload, Names, wantedVersion } from '../../../node/operator/index.ts';
+import type { ParsedBy } from '../../../node/operator/method.ts';
+import { entriesDown } from '../../../node/operator/read-history.ts';
+import type { GroveStore } from '../../../node/ports/index.ts';
 import {
   memoized,
   payloadView,
@@ -12,8 +12,8 @@ import {
   refuse,
   retryOf,
   usesApps,
-} from '../../../protocol/index.ts';
-import type { HistoryChange, Payload, Place, Refusal, Result } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { HistoryChange, Payload, Place, Refusal, Result } from '../../../node/protocol/types.ts';
 import { followedBy } from '../../apps/index.ts';
 import type { DeployNode, DeployView } from '../../method.ts';
 import { verdictsOf } from '../../rollouts/actors/member-verdicts.ts';

@@ -1,6 +1,6 @@
 /** Where a deploy or a rollback goes when its operator names no place. Pure. */
 
-import { type Refusal, type Result, refuse } from '../../../protocol/index.ts';
+import { type Refusal, type Result, refuse } from '../../../node/protocol/index.ts';
 
 /** The one level on which the app is set. An empty value only exempts its members. `whereSet` words none or several levels. */
 export function defaultPlace<AppValue extends { readonly on?: string | undefined; readonly value: string }>(

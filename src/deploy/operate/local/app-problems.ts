@@ -1,6 +1,6 @@
 /** The problems of this node's apps, for `status`. */
-import { ownPayload, type Problem } from '../../../operator/index.ts';
-import { isSealed, problemOf, valuesOf } from '../../../protocol/index.ts';
+import { ownPayload, type Problem } from '../../../node/operator/index.ts';
+import { isSealed, problemOf, valuesOf } from '../../../node/protocol/index.ts';
 import { awaitsPeer } from '../../apps/actors/absence.ts';
 import { failureCode, isPutOff, isTriedAgain } from '../../apps/rules/index.ts';
 import type { DeployView } from '../../method.ts';

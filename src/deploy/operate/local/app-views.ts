@@ -1,7 +1,13 @@
 /** This node's apps as operators see them. */
 
-import { ownSources } from '../../../operator/own-values.ts';
-import { formatTimestamp, groupedBy, type Refusal, type Result, refusalOf } from '../../../protocol/index.ts';
+import { ownSources } from '../../../node/operator/own-values.ts';
+import {
+  formatTimestamp,
+  groupedBy,
+  type Refusal,
+  type Result,
+  refusalOf,
+} from '../../../node/protocol/index.ts';
 import { windowSigns } from '../../apps/actors/app-windows.ts';
 import { markOf } from '../../apps/index.ts';
 import { awaitedApp } from '../../apps/ports/app-notes.ts';

@@ -2,8 +2,8 @@
 
 import { nanoid } from 'nanoid';
 import { delay, type SettledRequest, storeFailureDetail } from '../../../../actors/index.ts';
-import { recordAudit } from '../../../operator/who-asked.ts';
-import { type RequestActor, refuse } from '../../../protocol/index.ts';
+import { recordAudit } from '../../../node/operator/who-asked.ts';
+import { type RequestActor, refuse } from '../../../node/protocol/index.ts';
 import type { AppAsk } from '../../apps/rules/app-types.ts';
 import type { DeployView } from '../../method.ts';
 

@@ -3,7 +3,7 @@
  * The directory's record outlives this actor, so `reload` calls it directly, and gets its answer also while the actor is replaced.
  */
 import { callbackActor } from '../../../../actors/index.ts';
-import type { Clock, NodeLog } from '../../../ports/index.ts';
+import type { Clock, NodeLog } from '../../../node/ports/index.ts';
 import type { SystemApps } from '../../helper/node/system-apps.ts';
 import type { DeployView } from '../../method.ts';
 import type { DeploySystem } from '../../system.ts';

@@ -6,11 +6,11 @@
 import { readdirSync } from 'node:fs';
 import { basename, dirname, join, parse } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { fileReason, orElse, readTextFile } from '../../../files/index.ts';
-import type { Problem } from '../../../operator/index.ts';
-import type { NodeLog } from '../../../ports/index.ts';
-import { errorText, isName, printable, problemOf, type RequestActor } from '../../../protocol/index.ts';
-import { describeProblems, withoutQuote } from '../../../text/yaml/index.ts';
+import type { Problem } from '../../../node/operator/index.ts';
+import type { NodeLog } from '../../../node/ports/index.ts';
+import { errorText, isName, printable, problemOf, type RequestActor } from '../../../node/protocol/index.ts';
+import { fileReason, orElse, readTextFile } from '../../../support/files/index.ts';
+import { describeProblems, withoutQuote } from '../../../support/text/yaml/index.ts';
 import type { RefusedFile } from '../../apps/actors/live-apps.ts';
 import { anchorTemplates, parseDefinitionFile } from '../../apps/index.ts';
 import { type AppDefinition, definitionFileBytesMax, inOrderOfApps } from '../../apps/rules/index.ts';

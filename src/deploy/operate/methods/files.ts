@@ -1,10 +1,16 @@
 /** `/grove/sources/…`: the upload of the files that signed apps carry. */
 
 import * as z from 'zod';
-import { namingTheLeader } from '../../../operator/change.ts';
-import { type Empty, ledVersion, result, uploadPiecesMax, wantedVersion } from '../../../operator/index.ts';
-import { sha256Schema } from '../../../operator/params.ts';
-import { passTurn } from '../../../operator/turns.ts';
+import { namingTheLeader } from '../../../node/operator/change.ts';
+import {
+  type Empty,
+  ledVersion,
+  result,
+  uploadPiecesMax,
+  wantedVersion,
+} from '../../../node/operator/index.ts';
+import { sha256Schema } from '../../../node/operator/params.ts';
+import { passTurn } from '../../../node/operator/turns.ts';
 import type { UploadPage } from '../../files/ports/source-uploads.ts';
 import { method } from '../../method.ts';
 import {

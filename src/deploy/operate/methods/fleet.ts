@@ -2,11 +2,11 @@
 
 import * as z from 'zod';
 
-import { namingTheLeader } from '../../../operator/change.ts';
-import { findMember, type NamedMember, recordAudit, result } from '../../../operator/index.ts';
-import { countSchema, nameSchema, paramNameSchema } from '../../../operator/schemas.ts';
-import { type Diagnosis, membersMax, nodeItself, refusalOf } from '../../../protocol/index.ts';
-import type { Refusal, Result } from '../../../protocol/types.ts';
+import { namingTheLeader } from '../../../node/operator/change.ts';
+import { findMember, type NamedMember, recordAudit, result } from '../../../node/operator/index.ts';
+import { countSchema, nameSchema, paramNameSchema } from '../../../node/operator/schemas.ts';
+import { type Diagnosis, membersMax, nodeItself, refusalOf } from '../../../node/protocol/index.ts';
+import type { Refusal, Result } from '../../../node/protocol/types.ts';
 import { type DeployCall, method } from '../../method.ts';
 import { refuseUnknownApp } from '../changes/retry.ts';
 import type { Fleet, GroveSigners, MemberApps } from '../contract/fleet-results.ts';

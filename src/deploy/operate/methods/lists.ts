@@ -11,8 +11,8 @@ import {
   readLevel,
   readMembers,
   result,
-} from '../../../operator/index.ts';
-import type { Refusal, Result } from '../../../protocol/types.ts';
+} from '../../../node/operator/index.ts';
+import type { Refusal, Result } from '../../../node/protocol/types.ts';
 import { type DeployCaller, type DeployView, method } from '../../method.ts';
 import type { MemberStatus } from '../contract/rollout-results.ts';
 import { withFollowers } from '../fleet/followers.ts';

@@ -2,9 +2,9 @@
 
 import * as z from 'zod';
 import { fileRecordAt } from '../../../../actors/index.ts';
-import { revokedNames } from '../../../operator/find-member.ts';
-import { Names, nameSchema, result, wantedVersion } from '../../../operator/index.ts';
-import { paramsMax, type Refused, type Result, refuse, withAllTried } from '../../../protocol/index.ts';
+import { revokedNames } from '../../../node/operator/find-member.ts';
+import { Names, nameSchema, result, wantedVersion } from '../../../node/operator/index.ts';
+import { paramsMax, type Refused, type Result, refuse, withAllTried } from '../../../node/protocol/index.ts';
 import {
   choicesProblem,
   emptyFileProblem,
@@ -15,7 +15,7 @@ import {
   siteNotes,
   withoutSecretLooks,
 } from '../../../settings/index.ts';
-import { describeProblems, type FileProblem } from '../../../text/yaml/index.ts';
+import { describeProblems, type FileProblem } from '../../../support/text/yaml/index.ts';
 import { isWholeDefinition } from '../../apps/index.ts';
 import { method } from '../../method.ts';
 import { applySettings, setParam, unsetParam } from '../changes/apply.ts';

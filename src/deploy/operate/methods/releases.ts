@@ -2,8 +2,8 @@
 
 import * as z from 'zod';
 import { fileRecordAt } from '../../../../actors/index.ts';
-import { result, wantedVersion } from '../../../operator/index.ts';
-import { paramNameSchema } from '../../../operator/schemas.ts';
+import { result, wantedVersion } from '../../../node/operator/index.ts';
+import { paramNameSchema } from '../../../node/operator/schemas.ts';
 import type { FileGroups } from '../../../settings/index.ts';
 import { method } from '../../method.ts';
 import type { Release } from '../contract/fleet-results.ts';

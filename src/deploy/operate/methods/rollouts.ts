@@ -1,8 +1,8 @@
 /** The methods of rollouts: how a version stands on the members, and the requests to try again. */
 
 import * as z from 'zod';
-import { changeOptions, pauseAfter, result } from '../../../operator/index.ts';
-import { nameSchema, paramNameSchema, timeZoneSchema } from '../../../operator/schemas.ts';
+import { changeOptions, pauseAfter, result } from '../../../node/operator/index.ts';
+import { nameSchema, paramNameSchema, timeZoneSchema } from '../../../node/operator/schemas.ts';
 import { method } from '../../method.ts';
 import { type ChangeProgress, failedParamsMax } from '../../rules.ts';
 import { restartApp, resumeApp, retryApps } from '../changes/retry.ts';

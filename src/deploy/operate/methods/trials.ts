@@ -1,8 +1,8 @@
 /** The methods of trials. A change with `try_on` begins one. */
 
 import * as z from 'zod';
-import { result } from '../../../operator/method.ts';
-import { seqSchema } from '../../../operator/schemas.ts';
+import { result } from '../../../node/operator/method.ts';
+import { seqSchema } from '../../../node/operator/schemas.ts';
 import { type DeployCaller, method } from '../../method.ts';
 import { readTrial, takeStep } from '../changes/trial-steps.ts';
 import { resumeParams, stepParams, type WidenRequest, widenParams } from '../contract/params.ts';

@@ -6,8 +6,8 @@
  * count too. Otherwise the key could unset a secret and add its member, and the next `undo` would give the secret to that member.
  */
 
-import { type HistoryEntry, historyOf, refuseBelow, wantedVersion } from '../../../operator/index.ts';
-import type { Refused } from '../../../protocol/index.ts';
+import { type HistoryEntry, historyOf, refuseBelow, wantedVersion } from '../../../node/operator/index.ts';
+import type { Refused } from '../../../node/protocol/index.ts';
 import {
   describeReaders,
   editedGroups,
@@ -15,8 +15,8 @@ import {
   isSealed,
   leaderAndStandbys,
   withLevels,
-} from '../../../protocol/index.ts';
-import type { GroupEdit, Payload, Place, Refusal, Result } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { GroupEdit, Payload, Place, Refusal, Result } from '../../../node/protocol/types.ts';
 import type { DeployCaller } from '../../method.ts';
 import type { PlannedEdit } from './planned-edit.ts';
 

@@ -18,8 +18,8 @@ import {
   isSealed,
   placeKey,
   valuesOf,
-} from '../../../protocol/index.ts';
-import type { Param, Payload, Place } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Param, Payload, Place } from '../../../node/protocol/types.ts';
 import type { DeployCaller } from '../../method.ts';
 import { changedPlaces } from '../../rules.ts';
 import type { Published } from '../contract/publish-results.ts';

@@ -6,8 +6,8 @@
  */
 
 import { previousSeqs } from '../../../../actors/payloads/stored-history.ts';
-import { wantedVersion } from '../../../operator/grove-view.ts';
-import { passTurn } from '../../../operator/turns.ts';
+import { wantedVersion } from '../../../node/operator/grove-view.ts';
+import { passTurn } from '../../../node/operator/turns.ts';
 import {
   appOfParam,
   arrivingApps,
@@ -17,8 +17,8 @@ import {
   paramOfApp,
   shortDigest,
   withoutTrial,
-} from '../../../protocol/index.ts';
-import type { Payload, ReturnMark, SettingsChange } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, ReturnMark, SettingsChange } from '../../../node/protocol/types.ts';
 import type { DeployNode } from '../../method.ts';
 import { recordedReleases, releasesOf } from '../fleet/releases.ts';
 

@@ -4,10 +4,10 @@
  * publishes everything else.
  */
 
-import { wantedVersion } from '../../../operator/grove-view.ts';
-import { passTime } from '../../../operator/turns.ts';
-import { type Change, definitionIn, plainValue, type Refused, refuse } from '../../../protocol/index.ts';
-import { releaseTitle } from '../../../text/index.ts';
+import { wantedVersion } from '../../../node/operator/grove-view.ts';
+import { passTime } from '../../../node/operator/turns.ts';
+import { type Change, definitionIn, plainValue, type Refused, refuse } from '../../../node/protocol/index.ts';
+import { releaseTitle } from '../../../support/text/index.ts';
 import { assignedDefinition } from '../../apps/index.ts';
 import type { DeployNode } from '../../method.ts';
 import type { FetchOutcome } from '../../ports.ts';

@@ -5,7 +5,7 @@
  * reviews run one at a time, and new changes queue behind them. Otherwise fifty changes at once would need over a thousand reviews.
  */
 
-import type { Refusal, Result } from '../../../protocol/types.ts';
+import type { Refusal, Result } from '../../../node/protocol/types.ts';
 import type { DeployNode } from '../../method.ts';
 
 /** The limit on reviews of one change. At the head of the queue, only changes that bypass the queue can overtake it, such as enrolments. */

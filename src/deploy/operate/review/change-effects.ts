@@ -11,9 +11,9 @@ import {
   printable,
   readableValues,
   valueNames,
-} from '../../../protocol/index.ts';
-import type { Payload, Value } from '../../../protocol/types.ts';
-import { naturalOrder, secretIn } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, Value } from '../../../node/protocol/types.ts';
+import { naturalOrder, secretIn } from '../../../support/text/index.ts';
 import { followedBy } from '../../apps/index.ts';
 import type { DeployNode } from '../../method.ts';
 import type { UnfollowedName } from '../contract/change-results.ts';

@@ -24,9 +24,9 @@ import {
   trialsOf,
   valueAt,
   type Wording,
-} from '../../../protocol/index.ts';
-import type { Payload, Place, Value } from '../../../protocol/types.ts';
-import { releaseTitle } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, Place, Value } from '../../../node/protocol/types.ts';
+import { releaseTitle } from '../../../support/text/index.ts';
 import {
   comingIntoForce,
   type FailedValue,

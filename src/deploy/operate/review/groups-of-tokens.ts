@@ -1,6 +1,6 @@
 /** The groups that tokens fill. */
 import { fileRecordAt } from '../../../../actors/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
 import type { DeployCaller } from '../../method.ts';
 
 /**

@@ -1,6 +1,6 @@
 /** The guards against harm that the leader can see in the preview of a change: an app that cannot run, a password in plain text. */
 
-import { refusePlainSecret } from '../../../operator/index.ts';
+import { refusePlainSecret } from '../../../node/operator/index.ts';
 import {
   accepts,
   allValues,
@@ -22,9 +22,9 @@ import {
   usesApps,
   valueAt,
   withOnly,
-} from '../../../protocol/index.ts';
-import type { Member, Payload, Place, Value } from '../../../protocol/types.ts';
-import { isWordForNothing, standInProblem } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Member, Payload, Place, Value } from '../../../node/protocol/types.ts';
+import { isWordForNothing, standInProblem } from '../../../support/text/index.ts';
 import { followedBy } from '../../apps/index.ts';
 import { appSignersName, isJudgedByPattern } from '../../apps/rules/index.ts';
 import { isRequiredBy, signedParams } from '../fleet/empty-values.ts';

@@ -1,6 +1,6 @@
 /** A failed release stays published, so the members that have undone it run it again when one of its values changes. */
 
-import { knownReports } from '../../../operator/grove-view.ts';
+import { knownReports } from '../../../node/operator/grove-view.ts';
 import {
   appOfParam,
   appValues,
@@ -14,8 +14,8 @@ import {
   someOf,
   valuesOf,
   withOnly,
-} from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
 import { followedBy, windowOfApp } from '../../apps/index.ts';
 import type { Finding } from '../../apps/rules/index.ts';
 import type { DeployView } from '../../method.ts';

@@ -1,7 +1,7 @@
 /** The ways in which a revert, an undo or a rollback does not bring back what its operator expects. */
 
 import { allHeads } from '../../../../actors/index.ts';
-import { historyOf } from '../../../operator/read-history.ts';
+import { historyOf } from '../../../node/operator/read-history.ts';
 import {
   allValues,
   appOfParam,
@@ -21,9 +21,9 @@ import {
   someOf,
   type Wording,
   withoutTrial,
-} from '../../../protocol/index.ts';
-import type { HistoryChange, Param, Payload, Place, Trial, Value } from '../../../protocol/types.ts';
-import { isPrivateKey } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { HistoryChange, Param, Payload, Place, Trial, Value } from '../../../node/protocol/types.ts';
+import { isPrivateKey } from '../../../support/text/index.ts';
 import {
   assignedDefinition,
   dataLosses,

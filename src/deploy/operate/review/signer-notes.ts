@@ -1,8 +1,8 @@
 /** Warns when an operator hands out or publishes a list of signers that is not the newest. */
 
-import { wantedVersion } from '../../../operator/grove-view.ts';
-import { comparedListNotes, readSignedApp, type SignerList, usesApps } from '../../../protocol/index.ts';
-import type { Change } from '../../../protocol/types.ts';
+import { wantedVersion } from '../../../node/operator/grove-view.ts';
+import { comparedListNotes, readSignedApp, type SignerList, usesApps } from '../../../node/protocol/index.ts';
+import type { Change } from '../../../node/protocol/types.ts';
 import { listWrittenBy, mayWriteList, parseDefinitionFile } from '../../apps/index.ts';
 import type { DeployNode, DeployView } from '../../method.ts';
 import { groveSigners } from '../fleet/grove-signers.ts';

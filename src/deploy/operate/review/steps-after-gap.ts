@@ -3,15 +3,15 @@
  * the version in force no longer says what that data is. So the history is searched, for only those versions that can have ended the app.
  */
 import { allHeads, storedPayload } from '../../../../actors/payloads/stored-history.ts';
-import { turnsOn } from '../../../operator/turns.ts';
+import { turnsOn } from '../../../node/operator/turns.ts';
 import {
   appOfParam,
   arrivingApps,
   assignedApps,
   groupedBy,
   mayGetOtherApps,
-} from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
 import type { DeployNode } from '../../method.ts';
 import { appChangesAt } from '../../releases/actors/app-changes-at.ts';
 import { scopeReleasesAt } from '../../rules.ts';

@@ -4,8 +4,8 @@
  */
 
 import { fileRecordAt } from '../../../../actors/index.ts';
-import { wantedVersion } from '../../../operator/grove-view.ts';
-import { namedMember } from '../../../operator/settings/views.ts';
+import { wantedVersion } from '../../../node/operator/grove-view.ts';
+import { namedMember } from '../../../node/operator/settings/views.ts';
 import {
   appLine,
   appOfParam,
@@ -36,9 +36,9 @@ import {
   versionOfSecret,
   withAllTried,
   withoutTrial,
-} from '../../../protocol/index.ts';
-import type { Payload, Place, TakenBack, Value } from '../../../protocol/types.ts';
-import { releaseTitle } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, Place, TakenBack, Value } from '../../../node/protocol/types.ts';
+import { releaseTitle } from '../../../support/text/index.ts';
 import type { Finding } from '../../apps/rules/index.ts';
 import type { DeployNode } from '../../method.ts';
 import { recordedEntries, scopeReleasesAt } from '../../rules.ts';

@@ -1,6 +1,12 @@
 /** The guard against a release that its members would refuse. The command line asks before it signs, and the leader before it publishes. */
-import { passTime } from '../../../operator/turns.ts';
-import { guarded, type Objections, type Refused, refusesSigner, someOf } from '../../../protocol/index.ts';
+import { passTime } from '../../../node/operator/turns.ts';
+import {
+  guarded,
+  type Objections,
+  type Refused,
+  refusesSigner,
+  someOf,
+} from '../../../node/protocol/index.ts';
 import type { GroveSigners } from '../contract/fleet-results.ts';
 
 /** `members` get the release. A member with an outdated list of signers may be about to get the newest list. */

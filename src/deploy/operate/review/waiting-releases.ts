@@ -5,7 +5,7 @@
  * The order comes from the definitions, and not from the waits that members report: a member that is off reports no wait, but will get both releases.
  */
 import { storedPayload } from '../../../../actors/payloads/stored-history.ts';
-import { passTurn } from '../../../operator/turns.ts';
+import { passTurn } from '../../../node/operator/turns.ts';
 import {
   appOfParam,
   assignedApps,
@@ -20,8 +20,8 @@ import {
   paramOfApp,
   shortDigest,
   someOf,
-} from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
 import { assignedDefinition } from '../../apps/index.ts';
 import { leadsBack } from '../../apps/rules/index.ts';
 import { appChangesAt } from '../../releases/actors/app-changes-at.ts';

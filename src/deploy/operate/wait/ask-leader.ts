@@ -3,8 +3,8 @@
  * metered line. So the pause grows with the time waited: a short wait ends promptly, and a long one ends at most an eighth later.
  */
 import type { AnswerOf, MethodName, RequestOf } from '../../../daemon/methods/index.ts';
-import { OperatorError } from '../../../operator/operator-error.ts';
-import { pause } from '../../../operator/pause.ts';
+import { OperatorError } from '../../../node/operator/operator-error.ts';
+import { pause } from '../../../node/operator/pause.ts';
 import type { WaitFailure } from '../contract/wait-types.ts';
 
 type Ask<Name extends MethodName> = (method: Name, params?: RequestOf<Name>) => Promise<AnswerOf<Name>>;

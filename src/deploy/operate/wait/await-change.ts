@@ -3,10 +3,10 @@
  * that the wait is over. It prints nothing: a command shows the progress through its `WaitWatcher`.
  */
 import type { AnswerOf, RequestOf } from '../../../daemon/methods/index.ts';
-import { OperatorError } from '../../../operator/operator-error.ts';
-import { pause } from '../../../operator/pause.ts';
-import { isName, refusalOf } from '../../../protocol/index.ts';
-import { ownTimeZone } from '../../../text/index.ts';
+import { OperatorError } from '../../../node/operator/operator-error.ts';
+import { pause } from '../../../node/operator/pause.ts';
+import { isName, refusalOf } from '../../../node/protocol/index.ts';
+import { ownTimeZone } from '../../../support/text/index.ts';
 import type { ChangeProgress } from '../../rollouts/rules/change-progress.ts';
 import type { Wait } from '../../rollouts/rules/patience.ts';
 import { judgeWait } from '../../rollouts/rules/wait-end.ts';

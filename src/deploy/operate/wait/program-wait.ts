@@ -1,7 +1,7 @@
 /** `wait` of a client and of a node: `awaitChange` with a program's arguments, and its verdict as a `Result`. */
 import type { RequestOf, RequestWith } from '../../../daemon/methods/index.ts';
-import { OperatorError } from '../../../operator/operator-error.ts';
-import type { Result } from '../../../protocol/index.ts';
+import { OperatorError } from '../../../node/operator/operator-error.ts';
+import type { Result } from '../../../node/protocol/index.ts';
 import type { RolloutAnswer, TrialAnswer, WaitFailure } from '../contract/wait-types.ts';
 import { askedValues } from '../fleet/asked-values.ts';
 import type { AskedLeader } from './ask-leader.ts';

@@ -1,6 +1,6 @@
 /** Why a wait has not succeeded, in the same codes and words for the command line and for programs. */
-import { OperatorError } from '../../../operator/operator-error.ts';
-import { spanText } from '../../../text/index.ts';
+import { OperatorError } from '../../../node/operator/operator-error.ts';
+import { spanText } from '../../../support/text/index.ts';
 import type { WaitState } from '../../rollouts/rules/wait-end.ts';
 import { hurryCommands, neverOpens, openingText, type WindowWait } from '../../rules.ts';
 import type { Published } from '../contract/publish-results.ts';

@@ -19,8 +19,8 @@ import {
   secretArguments,
   valuesOf,
   type Wording,
-} from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
 import { isTemporary } from '../../apps/rules/index.ts';
 import { awaitsCure, blamesAny, keepsOutput, type LikelyCause, shutWindowOf } from '../../rules.ts';
 

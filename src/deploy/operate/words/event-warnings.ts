@@ -1,5 +1,5 @@
 /** The events of deploying that the node's log has as warnings, in words. */
-import { shortFingerprint } from '../../../protocol/index.ts';
+import { shortFingerprint } from '../../../node/protocol/index.ts';
 import type { DeployEvent } from '../../machine/deploy-events.ts';
 
 /** Null for a routine event, and for one of the node. */

@@ -1,6 +1,6 @@
 /** The leader's words for files that members still have although a signed definition has dropped them, and for their notices about files. */
 
-import { detailsOf, fewOf, getOrInsert, noticeText, stayingText } from '../../../protocol/index.ts';
+import { detailsOf, fewOf, getOrInsert, noticeText, stayingText } from '../../../node/protocol/index.ts';
 import type { JudgedMember } from '../../rules.ts';
 import type { RolloutSentence } from '../contract/rollout-results.ts';
 import { plainSentence } from './member-words.ts';

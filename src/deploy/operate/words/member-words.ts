@@ -20,8 +20,8 @@ import {
   say,
   type TextForm,
   type Wording,
-} from '../../../protocol/index.ts';
-import type { PublishedVersion } from '../../../protocol/reports/published-version.ts';
+} from '../../../node/protocol/index.ts';
+import type { PublishedVersion } from '../../../node/protocol/reports/published-version.ts';
 import {
   blamesAny,
   type LikelyCause,

@@ -10,8 +10,8 @@ import {
   sha256Hex,
   utf8Bytes,
   utf8Length,
-} from '../../../protocol/index.ts';
-import { runsNoValue } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import { runsNoValue } from '../../../support/text/index.ts';
 import type { FollowedValue, FollowedValues, MemberApp, RunningValue } from '../contract/fleet-results.ts';
 
 export type Running = Pick<MemberApp, 'values' | 'runs'>;

@@ -1,6 +1,6 @@
 /** The leader's texts and labels as a terminal or a program's log may show them. */
-import { fewOf, printable } from '../../../protocol/index.ts';
-import { naturalOrder } from '../../../text/index.ts';
+import { fewOf, printable } from '../../../node/protocol/index.ts';
+import { naturalOrder } from '../../../support/text/index.ts';
 
 export const valueCharactersMax = 120;
 const sentenceCharactersMax = 2_000;

@@ -1,5 +1,5 @@
 /** What `--wait` says of the members that are still fetching files. */
-import { type FetchProgress, fetchText, fewOf } from '../../../protocol/index.ts';
+import { type FetchProgress, fetchText, fewOf } from '../../../node/protocol/index.ts';
 import { safe } from './safe-text.ts';
 
 interface Member {

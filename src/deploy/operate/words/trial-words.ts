@@ -1,8 +1,8 @@
 /** The sentences about a trial, for `grove trial`, `status`, the problem `trial-paused` and the page. */
 
-import { ctlStep, nextSteps, run, say, type Wording } from '../../../protocol/index.ts';
-import type { Payload, Trial } from '../../../protocol/types.ts';
-import { spanText } from '../../../text/index.ts';
+import { ctlStep, nextSteps, run, say, type Wording } from '../../../node/protocol/index.ts';
+import type { Payload, Trial } from '../../../node/protocol/types.ts';
+import { spanText } from '../../../support/text/index.ts';
 import { setbacksMax } from '../../apps/rules/index.ts';
 import type { TrialState } from '../contract/rollout-results.ts';
 import type { TrialStatus } from '../contract/trial-results.ts';

@@ -1,5 +1,5 @@
 /** The params and apps that a stored version has changed. */
-import { appOfParam } from '../../../protocol/index.ts';
+import { appOfParam } from '../../../node/protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 
 // g[impl store.scopes]

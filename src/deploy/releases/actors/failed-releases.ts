@@ -5,7 +5,7 @@
  * replaces it, and keeps the result in its notes. The list decides nothing on a member.
  */
 
-import { declareNote, type NoteChanges } from '../../../ports/index.ts';
+import { declareNote, type NoteChanges } from '../../../node/ports/index.ts';
 import {
   appOfParam,
   appValues,
@@ -13,8 +13,8 @@ import {
   definitionIn,
   groupedBy,
   shortDigest,
-} from '../../../protocol/index.ts';
-import type { Payload, Value } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, Value } from '../../../node/protocol/types.ts';
 import { type ReportSources, witnessesOf } from './release-witnesses.ts';
 
 /** On the leader: the digests of the definitions that had failed when a version replaced them, oldest first. */

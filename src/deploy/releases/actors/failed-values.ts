@@ -5,7 +5,7 @@
  * as `failed-releases.ts` does with definitions. The list decides nothing on a member.
  */
 
-import { declareNote, type NoteChanges } from '../../../ports/index.ts';
+import { declareNote, type NoteChanges } from '../../../node/ports/index.ts';
 import {
   allValues,
   differenceOf,
@@ -21,8 +21,8 @@ import {
   valuesOf,
   withOnly,
   withoutTrial,
-} from '../../../protocol/index.ts';
-import type { Payload, ReportFacts, Value } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, ReportFacts, Value } from '../../../node/protocol/types.ts';
 import type { DeployPorts } from '../../actors/deploy-ports.ts';
 import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import { blamesAny, reportsWithTroubles, troublesOf } from '../../rollouts/rules/app-troubles.ts';

@@ -2,7 +2,7 @@
 
 import type { Reporter } from '../../../../actors/gossip/reporter.ts';
 import type { Notices } from '../../../../actors/notice-board.ts';
-import { listedApp, listedAppsOf, type Payload, type ReportFacts } from '../../../protocol/index.ts';
+import { listedApp, listedAppsOf, type Payload, type ReportFacts } from '../../../node/protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 import { troublesOf } from '../../rollouts/rules/app-troubles.ts';
 import { type Witness, witnessOf } from '../../rollouts/rules/definition-outcome.ts';

@@ -1,7 +1,7 @@
 /** Finds the definitions that a report is about. A member that is off or behind runs what an earlier version assigned. */
 
 import { storedPayload } from '../../../../actors/payloads/stored-history.ts';
-import { definitionsOf, type Payload, type ReportFacts } from '../../../protocol/index.ts';
+import { definitionsOf, type Payload, type ReportFacts } from '../../../node/protocol/index.ts';
 import type { DeployStore } from '../../ports.ts';
 import { appChangesAt } from './app-changes-at.ts';
 

@@ -1,5 +1,5 @@
 /** Follows groups and members from one version to a later one, through a rename or the replacement of a machine. */
-import { allValues, isSealed, type Payload } from '../../../protocol/index.ts';
+import { allValues, isSealed, type Payload } from '../../../node/protocol/index.ts';
 
 /** Maps each remaining level to its name in `after`. The empty text stands for the grove. */
 export function laterLevels(before: Payload, after: Payload): ReadonlyMap<string, string> {

@@ -9,7 +9,7 @@
  *
  * What must always hold: silence, waiting and trials never take a release off the list.
  */
-import { groupedBy, shortDigest } from '../../../protocol/index.ts';
+import { groupedBy, shortDigest } from '../../../node/protocol/index.ts';
 import type { Witness } from '../../rollouts/rules/definition-outcome.ts';
 
 /** Why a rollback does not take a release. */

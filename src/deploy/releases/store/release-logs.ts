@@ -1,9 +1,9 @@
 /** `grove_release_records` and `grove_release_texts`: the releases to which a rollback can return. */
 
-import type { DamageReport } from '../../../store/damage.ts';
-import type { SqlConnection } from '../../../store/database.ts';
-import { parseJson } from '../../../store/encoding.ts';
-import { type Declared, reads, write } from '../../../store/write-needs.ts';
+import type { DamageReport } from '../../../node/store/damage.ts';
+import type { SqlConnection } from '../../../node/store/database.ts';
+import { parseJson } from '../../../node/store/encoding.ts';
+import { type Declared, reads, write } from '../../../node/store/write-needs.ts';
 import type { ReleaseLogProgress, ReleaseLogStep, ReleaseStore } from '../ports/release-store.ts';
 import { type ReleaseLog, recordedEntries } from '../rules/release-log.ts';
 

@@ -3,7 +3,7 @@
  * it runs that definition.
  */
 
-import { hasFeature, type ReportFacts } from '../../../protocol/index.ts';
+import { hasFeature, type ReportFacts } from '../../../node/protocol/index.ts';
 
 type Report = Pick<ReportFacts, 'seq' | 'hash' | 'apps' | 'problems'>;
 type Heard = { readonly report: Report; readonly heardMs: number; readonly sinceMs: number } | null;

@@ -9,8 +9,8 @@ import {
   memoized,
   secretsByKey,
   valuesOf,
-} from '../../../protocol/index.ts';
-import type { Payload, SealedValue } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, SealedValue } from '../../../node/protocol/types.ts';
 import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import { blamesAny, troublesOf } from './app-troubles.ts';
 

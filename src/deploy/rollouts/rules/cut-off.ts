@@ -9,8 +9,8 @@
  * chain is gone. Only a new report that names a running upstream ends that, and an old report that arrives late does not.
  */
 
-import { detailsOf, type Upstream, upstreamPrefixOf } from '../../../protocol/index.ts';
-import type { KnownReport, RelayState } from '../../../protocol/reports/report-relay.ts';
+import { detailsOf, type Upstream, upstreamPrefixOf } from '../../../node/protocol/index.ts';
+import type { KnownReport, RelayState } from '../../../node/protocol/reports/report-relay.ts';
 import type { CutOff, MemberEvidence, Wanted } from './member-status.ts';
 
 interface LeaderKnowledge {

@@ -1,7 +1,7 @@
 /** What a member's report says about the signed definition that the report's version assigns to an app. */
-import { isBeforeChange, meaningOf, paramOfApp, shortDigest } from '../../../protocol/index.ts';
-import type { ListedApp } from '../../../protocol/reports/report-apps.ts';
-import type { AppTrouble } from '../../../protocol/reports/report-details.ts';
+import { isBeforeChange, meaningOf, paramOfApp, shortDigest } from '../../../node/protocol/index.ts';
+import type { ListedApp } from '../../../node/protocol/reports/report-apps.ts';
+import type { AppTrouble } from '../../../node/protocol/reports/report-details.ts';
 import { blamesAny } from './app-troubles.ts';
 
 /** What a member's last report says about one app. Releases are named by their short digests. */

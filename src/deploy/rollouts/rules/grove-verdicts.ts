@@ -17,9 +17,9 @@ import {
   secretsOf,
   usesApps,
   usesLevels,
-} from '../../../protocol/index.ts';
-import type { RelayState } from '../../../protocol/reports/report-relay.ts';
-import type { Member, Payload, ReportFacts } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { RelayState } from '../../../node/protocol/reports/report-relay.ts';
+import type { Member, Payload, ReportFacts } from '../../../node/protocol/types.ts';
 import { findCutOffs } from './cut-off.ts';
 import {
   answerWithinMs,

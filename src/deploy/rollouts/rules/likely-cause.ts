@@ -9,7 +9,7 @@
  * What must always hold: `undo` is advised and offered only for the version that this file names.
  */
 
-import { type AppTrouble, detailsOf, hasPassed, listedAppsOf } from '../../../protocol/index.ts';
+import { type AppTrouble, detailsOf, hasPassed, listedAppsOf } from '../../../node/protocol/index.ts';
 import { awaitsCure, blamesAny } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import type { Wanted } from './member-status.ts';

@@ -20,8 +20,8 @@ import {
   meaningOf,
   paramOfApp,
   type TriedApps,
-} from '../../../protocol/index.ts';
-import type { Payload, ReportFacts, VersionId } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, ReportFacts, VersionId } from '../../../node/protocol/types.ts';
 import { isWait, mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import { appObstacle, cannotRunAny } from './app-readiness.ts';
 import { blamesAny, type Outcome, outcomeOfApps, troublesOf, troublesWith } from './app-troubles.ts';

@@ -18,9 +18,9 @@ import {
   problemEntry,
   type ReportHistory,
   timestampStepMs,
-} from '../../../protocol/index.ts';
-import type { PublishedVersion } from '../../../protocol/reports/published-version.ts';
-import type { ReportFacts, VersionId } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { PublishedVersion } from '../../../node/protocol/reports/published-version.ts';
+import type { ReportFacts, VersionId } from '../../../node/protocol/types.ts';
 import { appObstacle } from './app-readiness.ts';
 import { onlyWaits } from './app-troubles.ts';
 

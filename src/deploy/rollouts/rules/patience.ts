@@ -9,7 +9,7 @@
  * because the check may yet pass. A `prepare` that exits with 79 gets those few seconds in both cases.
  */
 
-import { type AppTrouble, meaningOf } from '../../../protocol/index.ts';
+import { type AppTrouble, meaningOf } from '../../../node/protocol/index.ts';
 import { finalExitCode } from '../../apps/rules/app-outcomes.ts';
 import { isTemporary } from '../../apps/rules/app-phase.ts';
 import { isStalledBeforeProbation } from '../../apps/rules/index.ts';

@@ -4,7 +4,7 @@
  * A member marks its apps in the transaction that stores the request, and reports an undone app as waiting from then on. So a report
  * that names the newest version is no older than the request, and an undo in it is the result of the new try.
  */
-import { askedBy, type Retry } from '../../../protocol/index.ts';
+import { askedBy, type Retry } from '../../../node/protocol/index.ts';
 import { troublesOf } from './app-troubles.ts';
 import { type ChangeProgress, prospectOf } from './change-progress.ts';
 import type { JudgedMember } from './grove-verdicts.ts';

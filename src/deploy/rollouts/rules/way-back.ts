@@ -16,7 +16,7 @@ import {
   listedApp,
   memoized,
   paramOfApp,
-} from '../../../protocol/index.ts';
+} from '../../../node/protocol/index.ts';
 import { blamesAny, troublesOf } from './app-troubles.ts';
 import type { JudgedMember } from './grove-verdicts.ts';
 import {

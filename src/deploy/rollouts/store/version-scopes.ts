@@ -1,8 +1,8 @@
 /** `grove_version_scopes`: what each of the last versions that this node published has touched. A missing row only costs time. */
 
-import type { DamageReport } from '../../../store/damage.ts';
-import type { SqlConnection } from '../../../store/database.ts';
-import { parseJson } from '../../../store/encoding.ts';
+import type { DamageReport } from '../../../node/store/damage.ts';
+import type { SqlConnection } from '../../../node/store/database.ts';
+import { parseJson } from '../../../node/store/encoding.ts';
 import type { DeployCommit } from '../../ports/deploy-commit.ts';
 import type { DeployTables, StoredScope } from '../../ports/deploy-store.ts';
 import { suspectsMax } from '../rules/likely-cause.ts';

@@ -3,7 +3,7 @@
  * can read, change, repeat or leave out a turn. The turn's number is the nonce: each side seals one text for a turn.
  */
 import * as crypto from 'node:crypto';
-import { isRunByAuthor, type RunMessage, spkiOfKey } from '../../../protocol/index.ts';
+import { isRunByAuthor, type RunMessage, spkiOfKey } from '../../../node/protocol/index.ts';
 
 export type OpenedTurn<Head> = { readonly head: Head; readonly bytes: Buffer };
 

@@ -1,5 +1,5 @@
 /** The events of the actor `runs`, beside `run.heard`. */
-import type { RunMessage } from '../../../protocol/index.ts';
+import type { RunMessage } from '../../../node/protocol/index.ts';
 
 /** `done` gets null when no answer comes within `waitMs`. */
 export type RunAsked = {

@@ -1,7 +1,7 @@
 /** Holds back the first values of a program that has crashed in a trial. */
 
 import { type GroveSystem, noteOf } from '../../../../actors/index.ts';
-import type { GroveStore } from '../../../ports/index.ts';
+import type { GroveStore } from '../../../node/ports/index.ts';
 import { setbacksMax } from '../../apps/rules/index.ts';
 import { trialsNote } from '../ports/trial-notes.ts';
 import { watchedWave } from '../rules/trial-notes.ts';

@@ -11,8 +11,8 @@ import {
   readableValues,
   triedNames,
   withoutTrial,
-} from '../../../protocol/index.ts';
-import type { Payload } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload } from '../../../node/protocol/types.ts';
 import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import { cannotRunAny } from '../../rollouts/rules/app-readiness.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';

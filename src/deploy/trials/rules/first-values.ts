@@ -15,8 +15,8 @@ import {
   placeKey,
   withAllTried,
   withoutTrial,
-} from '../../../protocol/index.ts';
-import type { Payload, Place, Value } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { Payload, Place, Value } from '../../../node/protocol/types.ts';
 import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
 import { isOwnPlace } from './changed-places.ts';

@@ -1,5 +1,5 @@
 /** Folds the versions of a trial into one entry of the history: its start, its questions, its waves and its end. */
-import type { HistoryChange } from '../../../protocol/types.ts';
+import type { HistoryChange } from '../../../node/protocol/types.ts';
 
 interface Entry {
   readonly changes: readonly HistoryChange[];

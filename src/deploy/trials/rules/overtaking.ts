@@ -1,6 +1,6 @@
 /** What the members' reports say about a change that meets a running trial: whether it may go first. */
 
-import { appOfParam, type FollowedBy, type Place, type Trial } from '../../../protocol/index.ts';
+import { appOfParam, type FollowedBy, type Place, type Trial } from '../../../node/protocol/index.ts';
 import { appsWithClosedWindow, windowParamsOf } from '../../apps/rules/windows/window-waits.ts';
 import type { JudgedMember } from '../../rollouts/rules/grove-verdicts.ts';
 import { appsFollowing, type ChangedPlaces, followedPlaces } from './changed-places.ts';

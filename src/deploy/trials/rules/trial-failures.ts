@@ -1,6 +1,6 @@
 /** Says where and in what an aborted trial has failed, from the leader's notes. The trial's `reason` may quote a command, so it is not used. */
-import { listedAppsOf, problemEntry, shortFingerprint, someOf } from '../../../protocol/index.ts';
-import type { Member, Trial } from '../../../protocol/types.ts';
+import { listedAppsOf, problemEntry, shortFingerprint, someOf } from '../../../node/protocol/index.ts';
+import type { Member, Trial } from '../../../node/protocol/types.ts';
 import { setbacksMax } from '../../apps/rules/index.ts';
 import { mayFollow } from '../../apps/rules/windows/window-waits.ts';
 import type { AbortedTrial } from '../../rollouts/rules/findings/due-news.ts';

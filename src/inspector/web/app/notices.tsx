@@ -1,6 +1,6 @@
 /** Messages about finished actions, shown at the bottom of the page and announced to screen readers. */
 import { signal } from '@preact/signals';
-import type { Action } from '../../../protocol/index.ts';
+import type { Action } from '../../../node/protocol/index.ts';
 import { Advice } from '../grove/advice.tsx';
 import { useHeight } from '../parts/height.ts';
 import { Icon } from '../parts/icon.tsx';

@@ -1,7 +1,7 @@
 /** The strip at the foot of every view of the leader: how the newest version lands, what holds it up, and Undo. */
 
 import { signal } from '@preact/signals';
-import type { NextSteps } from '../../../protocol/index.ts';
+import type { NextSteps } from '../../../node/protocol/index.ts';
 import type { GroveStanding, SharedTrouble } from '../../contract.ts';
 import { can, canUndo, standingQuery } from '../data/node.ts';
 import { leaderVerdict } from '../data/verdict.ts';

@@ -1,7 +1,7 @@
 /** Local apps: creating, setting a value by hand, removing. */
 
 import { useState } from 'preact/hooks';
-import { secretIn } from '../../../text/index.ts';
+import { secretIn } from '../../../support/text/index.ts';
 import { useDraft } from '../data/drafts.ts';
 import type { App } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';

@@ -2,7 +2,7 @@
 
 import '../styles/apps.css';
 import { useState } from 'preact/hooks';
-import { fetchText } from '../../../protocol/index.ts';
+import { fetchText } from '../../../node/protocol/index.ts';
 import type { MethodName, RequestOf } from '../../contract.ts';
 import { notify } from '../app/notices.tsx';
 import { type App, appsQuery, can, refresh, refusesValue, type ShownApp, shownApp } from '../data/node.ts';

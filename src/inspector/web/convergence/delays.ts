@@ -1,5 +1,5 @@
 /** Converts the times at which nodes had a version into delays after the first of them. */
-import { spanText } from '../../../text/index.ts';
+import { spanText } from '../../../support/text/index.ts';
 import type { Publish } from '../../contract.ts';
 import { about } from '../data/node.ts';
 

@@ -3,7 +3,7 @@
  * The page recognises them in the history, to say whether they were published, and to tell them from the changes
  * of others.
  */
-import { isNextSeq } from '../../../protocol/index.ts';
+import { isNextSeq } from '../../../node/protocol/index.ts';
 import type { HistoryChange } from '../../contract.ts';
 import { about, type History } from './node.ts';
 import { request } from './request.ts';

@@ -4,7 +4,7 @@
  */
 
 import { signal } from '@preact/signals';
-import { backOffMs } from '../../../protocol/index.ts';
+import { backOffMs } from '../../../node/protocol/index.ts';
 import {
   type FeedChannel,
   type FeedFrame,

@@ -10,7 +10,7 @@ import {
   reasonWithRelease,
   repairWords,
   runsWords,
-} from '../../../text/index.ts';
+} from '../../../support/text/index.ts';
 import type { MemberName, ResultOf } from '../../contract.ts';
 import { resumeOn } from '../grove/advice.tsx';
 import type { DialogOf } from '../grove/dialog-state.ts';

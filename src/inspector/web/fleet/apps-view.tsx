@@ -2,7 +2,7 @@
 
 import { Fragment } from 'preact';
 import { useState } from 'preact/hooks';
-import { fleetStates, isRetriable, runsWords } from '../../../text/index.ts';
+import { fleetStates, isRetriable, runsWords } from '../../../support/text/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { addressOf, route, setOptions } from '../app/route.ts';
 import { nameOf } from '../data/node.ts';

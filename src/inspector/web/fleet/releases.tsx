@@ -1,5 +1,5 @@
 /** The releases of an app by their names, for the overview, the apps and the history. */
-import { releaseMembers, releaseName } from '../../../text/index.ts';
+import { releaseMembers, releaseName } from '../../../support/text/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { Ago } from '../parts/time.tsx';
 

@@ -1,7 +1,7 @@
 /** Takes an app back to an earlier release, as `seedling-ctl apps rollback` does, after naming that release. */
 import { useRef, useState } from 'preact/hooks';
-import { shortFingerprint } from '../../../protocol/index.ts';
-import { releaseTitle } from '../../../text/index.ts';
+import { shortFingerprint } from '../../../node/protocol/index.ts';
+import { releaseTitle } from '../../../support/text/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { query } from '../data/query.ts';
 import type { DialogOf } from '../grove/dialog-state.ts';

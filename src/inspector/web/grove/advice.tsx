@@ -4,7 +4,7 @@
  */
 
 import type { JSX } from 'preact';
-import type { Action, Wording } from '../../../protocol/index.ts';
+import type { Action, Wording } from '../../../node/protocol/index.ts';
 import type { Json, MemberName, MethodName } from '../../contract.ts';
 import { addressOf, type View } from '../app/route.ts';
 import { can, canUndo, isHandedOver, membersQuery, standing } from '../data/node.ts';

@@ -1,6 +1,6 @@
 /** The search field of a view. Its text is kept in the address, as `?find=`. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { foldForSearch } from '../../../text/index.ts';
+import { foldForSearch } from '../../../support/text/index.ts';
 import { findCharactersMax } from '../../contract.ts';
 import { route, setOptions } from '../app/route.ts';
 import { debounceMs } from '../parts/debounce.ts';

@@ -2,7 +2,7 @@
 import '../styles/changes.css';
 import { useState } from 'preact/hooks';
 import { withoutHashes } from '../../../deploy/rules.ts';
-import { comparedValue, getOrInsert, groupedBy } from '../../../protocol/index.ts';
+import { comparedValue, getOrInsert, groupedBy } from '../../../node/protocol/index.ts';
 import type { HistoryChange, ResultOf } from '../../contract.ts';
 import { ReleaseTitle } from '../fleet/releases.tsx';
 import { levelKey } from '../params/values.ts';

@@ -1,6 +1,6 @@
 /** The view of all versions that this node keeps. A search covers all of them, shown or not. */
 import { useState } from 'preact/hooks';
-import { historyVersionsMax } from '../../../protocol/index.ts';
+import { historyVersionsMax } from '../../../node/protocol/index.ts';
 import type { History } from '../data/node.ts';
 import { query } from '../data/query.ts';
 import { Find, isFinding, isFound } from '../grove/find.tsx';

@@ -1,7 +1,7 @@
 /** The running actors as a tree, with the central ones first. */
 import { signal } from '@preact/signals';
-import { getOrInsert } from '../../../protocol/index.ts';
-import { naturalOrder } from '../../../text/index.ts';
+import { getOrInsert } from '../../../node/protocol/index.ts';
+import { naturalOrder } from '../../../support/text/index.ts';
 import { type Timeline, type TimelineActor, valueText } from '../data/timeline.ts';
 import { serverNow } from '../parts/time.tsx';
 import { actorTitle } from './actor-names.ts';

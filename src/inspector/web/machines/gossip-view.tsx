@@ -1,7 +1,7 @@
 /** The actors `tree` and `reports` have no states. This view draws their links instead, with everything flowing from left to right. */
 import '../styles/gossip.css';
 import type { ComponentChildren } from 'preact';
-import { naturalOrder } from '../../../text/index.ts';
+import { naturalOrder } from '../../../support/text/index.ts';
 import type { PeerRow, ReportsGossip, TreeGossip } from '../../contract.ts';
 import { contexts } from '../data/live.ts';
 import { about, nameOf } from '../data/node.ts';

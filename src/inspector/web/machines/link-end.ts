@@ -5,8 +5,8 @@ import {
   closeCodes,
   leavingReason,
   renewReason,
-} from '../../../protocol/index.ts';
-import type { AbortReason } from '../../../protocol/types.ts';
+} from '../../../node/protocol/index.ts';
+import type { AbortReason } from '../../../node/protocol/types.ts';
 
 /** Of the context of a peer actor. */
 export interface ClosedLink {

@@ -1,7 +1,7 @@
 /** Opening a simulation's trace: a file that is chosen or dropped on the view, or the one the server was started with. */
 import { signal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
-import { decodeText } from '../../../text/index.ts';
+import { decodeText } from '../../../support/text/index.ts';
 import { notify } from '../app/notices.tsx';
 import { charts, loadCharts } from '../data/charts.ts';
 import { liveTimeline } from '../data/live.ts';

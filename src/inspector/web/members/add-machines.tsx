@@ -8,8 +8,8 @@ import {
   parseAppSigners,
   type SignerList,
   signerLines,
-} from '../../../protocol/index.ts';
-import { plainLabel } from '../../../text/index.ts';
+} from '../../../node/protocol/index.ts';
+import { plainLabel } from '../../../support/text/index.ts';
 import { useDraft } from '../data/drafts.ts';
 import { status } from '../data/node.ts';
 import { closeDialog } from '../grove/dialog-state.ts';

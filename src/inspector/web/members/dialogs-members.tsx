@@ -1,6 +1,6 @@
 /** Founding, leaving, renaming, and a member's address. */
 import { useState } from 'preact/hooks';
-import { plainLabel } from '../../../text/index.ts';
+import { plainLabel } from '../../../support/text/index.ts';
 import { useDraft } from '../data/drafts.ts';
 import { about, type Member, membership } from '../data/node.ts';
 import { changeOfMember } from '../grove/basis.ts';

@@ -1,6 +1,6 @@
 /** Adds members to a group or takes them out of one, in one version. */
 import { useState } from 'preact/hooks';
-import { plainLabel } from '../../../text/index.ts';
+import { plainLabel } from '../../../support/text/index.ts';
 import { useDraft } from '../data/drafts.ts';
 import { type Member, stillMembers } from '../data/node.ts';
 import { ChangeDialog } from '../grove/change-dialog.tsx';

@@ -1,7 +1,7 @@
 /** The field for a member's label. If another member has that label, the operator confirms that the other machine is to be removed. */
 import { useState } from 'preact/hooks';
-import { shortFingerprint } from '../../../protocol/index.ts';
-import { plainFingerprint, plainLabel } from '../../../text/index.ts';
+import { shortFingerprint } from '../../../node/protocol/index.ts';
+import { plainFingerprint, plainLabel } from '../../../support/text/index.ts';
 import { type Member, members, membership } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
 import { Tick } from '../parts/tick.tsx';

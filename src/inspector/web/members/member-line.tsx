@@ -1,6 +1,6 @@
 /** One member in the list: how it stands, and, unfolded, why, its apps, its addresses and its actions. */
 import { useState } from 'preact/hooks';
-import { roomText } from '../../../text/index.ts';
+import { roomText } from '../../../support/text/index.ts';
 import type { MemberName, MemberRow, ResultOf } from '../../contract.ts';
 import { addressOf, route } from '../app/route.ts';
 import { isStandby } from '../data/node.ts';

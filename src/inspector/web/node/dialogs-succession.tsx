@@ -1,7 +1,7 @@
 /** The dialogs for a change of the leader, for standbys and for the recovery key. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { recoveryKeyFileText, signerOfSeed } from '../../../protocol/index.ts';
+import { recoveryKeyFileText, signerOfSeed } from '../../../node/protocol/index.ts';
 import type { PeerStatus, ResultOf } from '../../contract.ts';
 import { dismiss, notify } from '../app/notices.tsx';
 import { randomHex } from '../data/changes.ts';

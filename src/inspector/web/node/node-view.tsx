@@ -1,6 +1,6 @@
 /** This node: what it is, who leads its grove now and next, its apps, and what happened on it. */
 
-import { spanText } from '../../../text/index.ts';
+import { spanText } from '../../../support/text/index.ts';
 import { Opens } from '../parts/opens.tsx';
 import '../styles/node.css';
 import { addressOf } from '../app/route.ts';

@@ -4,7 +4,7 @@ import {
   seedInRecoveryKeyFile,
   signerOfSeed,
   signRecovery,
-} from '../../../protocol/index.ts';
+} from '../../../node/protocol/index.ts';
 import { status, succession } from '../data/node.ts';
 import { Field, type FieldProps } from '../parts/field.tsx';
 import { useFileDrop } from '../parts/file-drop.ts';

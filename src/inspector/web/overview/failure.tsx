@@ -1,6 +1,6 @@
 /** A failure, once for all members with its cause. The output is asked for apart, because the role `read` does not get it. */
 import { useState } from 'preact/hooks';
-import { ctlStep } from '../../../protocol/index.ts';
+import { ctlStep } from '../../../node/protocol/index.ts';
 import type { MemberName, SharedFailure } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { query } from '../data/query.ts';

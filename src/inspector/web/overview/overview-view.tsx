@@ -1,6 +1,6 @@
 /** The first view: how the grove stands, what needs an operator, which releases run, and the newest versions. */
 
-import { untoldProblems } from '../../../text/index.ts';
+import { untoldProblems } from '../../../support/text/index.ts';
 import type { GroveStanding } from '../../contract.ts';
 import { addressOf } from '../app/route.ts';
 import { nameOf, serverQuery, standingQuery } from '../data/node.ts';

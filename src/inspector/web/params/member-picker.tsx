@@ -1,6 +1,6 @@
 /** Chooses some members, and groups too if they are offered. */
 import { useState } from 'preact/hooks';
-import { foldForSearch, naturalOrder } from '../../../text/index.ts';
+import { foldForSearch, naturalOrder } from '../../../support/text/index.ts';
 import { membersQuery } from '../data/node.ts';
 import { Field } from '../parts/field.tsx';
 import { Loaded } from '../parts/loaded.tsx';

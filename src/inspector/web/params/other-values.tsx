@@ -1,5 +1,5 @@
 /** A param has one kind on all levels. So a new secret needs the param's plain values on other levels sealed in the same version. */
-import { someOf } from '../../../protocol/index.ts';
+import { someOf } from '../../../node/protocol/index.ts';
 import { Tick } from '../parts/tick.tsx';
 import { isSecret, kindFor, type TypedValue } from './typed-value.ts';
 import { forLevel, levelKey, levelParams, type Value, valuesNamed } from './values.ts';

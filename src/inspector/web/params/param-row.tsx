@@ -1,8 +1,8 @@
 /** One param: its value on each level with the members that have it, and unfolded its history. */
 
 import { useState } from 'preact/hooks';
-import { listedValue } from '../../../protocol/index.ts';
-import { naturalOrder } from '../../../text/index.ts';
+import { listedValue } from '../../../node/protocol/index.ts';
+import { naturalOrder } from '../../../support/text/index.ts';
 import { addressOf } from '../app/route.ts';
 import type { Member } from '../data/node.ts';
 import { counted } from '../data/plain-words.ts';

@@ -1,7 +1,7 @@
 /** Setting and unsetting one value of a param, on one level. */
 
 import { useState } from 'preact/hooks';
-import { groveParamKinds, isParamKind } from '../../../protocol/index.ts';
+import { groveParamKinds, isParamKind } from '../../../node/protocol/index.ts';
 import type { ResultOf } from '../../contract.ts';
 import { useDraft } from '../data/drafts.ts';
 import { counted } from '../data/plain-words.ts';

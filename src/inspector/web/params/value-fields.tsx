@@ -1,7 +1,7 @@
 /** The fields for one value of the grove: its name, its level, and its text, masked if it is a secret. */
 import { useLayoutEffect } from 'preact/hooks';
-import { isName } from '../../../protocol/index.ts';
-import { naturalOrder } from '../../../text/index.ts';
+import { isName } from '../../../node/protocol/index.ts';
+import { naturalOrder } from '../../../support/text/index.ts';
 import { addressOf } from '../app/route.ts';
 import { type Member, membersQuery } from '../data/node.ts';
 import { counted } from '../data/plain-words.ts';

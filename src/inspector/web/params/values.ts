@@ -1,6 +1,6 @@
 /** The values of params on all levels, as `/grove/values` lists them, and the words for a level. */
-import { typedName } from '../../../protocol/index.ts';
-import { foldForSearch } from '../../../text/index.ts';
+import { typedName } from '../../../node/protocol/index.ts';
+import { foldForSearch } from '../../../support/text/index.ts';
 import { fingerprintDigitsMin, type ResultOf } from '../../contract.ts';
 import { membersQuery } from '../data/node.ts';
 import { query } from '../data/query.ts';

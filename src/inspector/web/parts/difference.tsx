@@ -1,6 +1,6 @@
 /** The lines in which two texts differ. */
 import { lineDiff } from '../../../deploy/apps/rules/index.ts';
-import { comparedValue } from '../../../protocol/index.ts';
+import { comparedValue } from '../../../node/protocol/index.ts';
 import { ScrollBox } from './scroll-box.tsx';
 
 /** The difference view truncates longer lines. The editor shows full lines. */

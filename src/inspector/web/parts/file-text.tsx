@@ -1,6 +1,6 @@
 /** The text of a file: typed, pasted, chosen or dropped on the page. A form with a refused file cannot be sent. */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { decodeText } from '../../../text/index.ts';
+import { decodeText } from '../../../support/text/index.ts';
 import { Field } from './field.tsx';
 import { useFileDrop } from './file-drop.ts';
 

@@ -1,7 +1,7 @@
 /** Relative times, updated by one timer for the whole page. */
 
 import { signal } from '@preact/signals';
-import { spanText } from '../../../text/index.ts';
+import { spanText } from '../../../support/text/index.ts';
 import { clockOffset } from '../data/feed.ts';
 
 const second = 1_000;

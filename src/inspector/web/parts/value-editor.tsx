@@ -4,7 +4,7 @@
  * known to the page.
  */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { secretIn, withoutByteOrderMark } from '../../../text/index.ts';
+import { secretIn, withoutByteOrderMark } from '../../../support/text/index.ts';
 import { Difference } from './difference.tsx';
 import { Icon } from './icon.tsx';
 import { Tick } from './tick.tsx';

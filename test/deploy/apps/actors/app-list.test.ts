@@ -2,8 +2,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { noticesOf } from '../../../../actors/notice-board.ts';
 import { type AppDefinition, spreadShareMs } from '../../../../src/deploy/apps/rules/index.ts';
-import { failsApartFrom, listedAppsOf, listsName } from '../../../../src/protocol/index.ts';
-import type { RetryScope } from '../../../../src/protocol/types.ts';
+import { failsApartFrom, listedAppsOf, listsName } from '../../../../src/node/protocol/index.ts';
+import type { RetryScope } from '../../../../src/node/protocol/types.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { createPureSigner } from '../../../support/pure-signer.ts';

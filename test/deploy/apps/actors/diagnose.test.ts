@@ -8,7 +8,7 @@ import {
   sealDiagnosis,
   signDiagnosis,
   utf8Bytes,
-} from '../../../../src/protocol/index.ts';
+} from '../../../../src/node/protocol/index.ts';
 import { TestGrove, type TestNode, until } from '../../../actors/test-grove.ts';
 import { appOf, create } from './app-fixture.ts';
 

@@ -11,7 +11,7 @@ import { stillFetching } from '../../../../src/deploy/operate/words/still-fetchi
 import type { AppActions, DefinitionVerifier } from '../../../../src/deploy/ports.ts';
 import { pinOfSource, prospectOf } from '../../../../src/deploy/rules.ts';
 import { openDeployStore } from '../../../../src/deploy/store/index.ts';
-import { formatTimestamp } from '../../../../src/protocol/index.ts';
+import { formatTimestamp } from '../../../../src/node/protocol/index.ts';
 import { type MadeSource, madeSource, noise } from '../../../../src/simulation/world/made-source.ts';
 import { refOf, SimulatedBlocks } from '../../../../src/simulation/world/simulated-blocks.ts';
 import { SimulatedFiles } from '../../../../src/simulation/world/simulated-files.ts';

@@ -7,7 +7,7 @@ import { appsName } from '../../../../src/deploy/apps/machine/app-events.ts';
 import { actorOfApp } from '../../../../src/deploy/apps/machine/apps-machine.ts';
 import { type AppAsk, type AppDefinition, afterRestore } from '../../../../src/deploy/apps/rules/index.ts';
 import { showApp } from '../../../../src/deploy/operate/local/app-views.ts';
-import { formatTimestamp } from '../../../../src/protocol/index.ts';
+import { formatTimestamp } from '../../../../src/node/protocol/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { problemsOf, rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';

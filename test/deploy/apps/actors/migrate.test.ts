@@ -5,7 +5,10 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
 import { keepWhatRan, markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import { deployStoreExtension, openDeployStore } from '../../../../src/deploy/store/index.ts';
-import { formatTimestamp } from '../../../../src/protocol/index.ts';
+import { formatTimestamp } from '../../../../src/node/protocol/index.ts';
+import { heal } from '../../../../src/node/store/healing/heal.ts';
+import { isHealable } from '../../../../src/node/store/healing/recovery-state.ts';
+import { recoveryStateOf } from '../../../../src/node/store/index.ts';
 import { SimulatedFiles } from '../../../../src/simulation/world/simulated-files.ts';
 import type { HookBehaviour } from '../../../../src/simulation/world/simulated-hooks.ts';
 import {
@@ -13,9 +16,6 @@ import {
   signedValue,
   titleOf,
 } from '../../../../src/simulation/world/simulated-signers.ts';
-import { heal } from '../../../../src/store/healing/heal.ts';
-import { isHealable } from '../../../../src/store/healing/recovery-state.ts';
-import { recoveryStateOf } from '../../../../src/store/index.ts';
 import { NodeClock, type NodeOptions, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { appOf, paramOf } from './app-fixture.ts';
 

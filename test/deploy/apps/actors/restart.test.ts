@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { noticesOf } from '../../../../actors/notice-board.ts';
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
-import { detailsOf, payloadView, toJson, unknownParts } from '../../../../src/protocol/index.ts';
+import { detailsOf, payloadView, toJson, unknownParts } from '../../../../src/node/protocol/index.ts';
 import { type NodeOptions, rollout, TestGrove, type TestNode } from '../../../actors/test-grove.ts';
 import { createPureSigner } from '../../../support/pure-signer.ts';
 import { appOf, create, paramOf } from './app-fixture.ts';

@@ -13,17 +13,17 @@ import {
 } from '../../../../src/deploy/apps/rules/index.ts';
 import { keepWhatRan, markAppsRestored } from '../../../../src/deploy/apps/store/restored-apps.ts';
 import { deployStoreExtension, openDeployStore } from '../../../../src/deploy/store/index.ts';
-import { formatTimestamp } from '../../../../src/protocol/index.ts';
+import { formatTimestamp } from '../../../../src/node/protocol/index.ts';
+import { heal } from '../../../../src/node/store/healing/heal.ts';
+import { isHealable } from '../../../../src/node/store/healing/recovery-state.ts';
+import { type RecoveryState, recoveryStateOf } from '../../../../src/node/store/index.ts';
+import { migrationsDirectory } from '../../../../src/node/store/migrate.ts';
 import { SimulatedFiles } from '../../../../src/simulation/world/simulated-files.ts';
 import {
   SimulatedSigners,
   signedFile,
   signedValue,
 } from '../../../../src/simulation/world/simulated-signers.ts';
-import { heal } from '../../../../src/store/healing/heal.ts';
-import { isHealable } from '../../../../src/store/healing/recovery-state.ts';
-import { type RecoveryState, recoveryStateOf } from '../../../../src/store/index.ts';
-import { migrationsDirectory } from '../../../../src/store/migrate.ts';
 import {
   NodeClock,
   type NodeOptions,

@@ -10,7 +10,7 @@ import {
   planChange,
   type WaitingValue,
 } from '../../../../src/deploy/apps/rules/index.ts';
-import type { Param } from '../../../../src/protocol/types.ts';
+import type { Param } from '../../../../src/node/protocol/types.ts';
 
 const param = (name: string, change: Partial<AppParam> = {}): AppParam => {
   return {

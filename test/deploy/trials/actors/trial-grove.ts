@@ -10,10 +10,10 @@ import {
 import type { AppDefinition } from '../../../../src/deploy/apps/rules/index.ts';
 import type { TrialStatus } from '../../../../src/deploy/operate/contract/trial-results.ts';
 import { trialStatusOf } from '../../../../src/deploy/operate/fleet/trial-view.ts';
-import type { Method, MethodCall } from '../../../../src/operator/method.ts';
-import type { Refusal, Result, SettingsEdit, TrialChange } from '../../../../src/protocol/types.ts';
+import type { Method, MethodCall } from '../../../../src/node/operator/method.ts';
+import type { Refusal, Result, SettingsEdit, TrialChange } from '../../../../src/node/protocol/types.ts';
+import { StoreError } from '../../../../src/node/store/index.ts';
 import type { SimulatedHooks } from '../../../../src/simulation/world/simulated-hooks.ts';
-import { StoreError } from '../../../../src/store/index.ts';
 import { lookAtCommits, TestGrove, type TestNode, until } from '../../../actors/test-grove.ts';
 import { appOf, create, paramOf } from '../../apps/actors/app-fixture.ts';
 

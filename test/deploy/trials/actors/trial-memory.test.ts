@@ -7,10 +7,10 @@ import {
   scanHistory,
   trialNotesAfter,
 } from '../../../../src/deploy/trials/actors/trial-memory.ts';
-import { toJson } from '../../../../src/protocol/index.ts';
-import type { Payload } from '../../../../src/protocol/types.ts';
-import { openStore } from '../../../../src/store/index.ts';
-import { example } from '../../../protocol/fixtures.ts';
+import { toJson } from '../../../../src/node/protocol/index.ts';
+import type { Payload } from '../../../../src/node/protocol/types.ts';
+import { openStore } from '../../../../src/node/store/index.ts';
+import { example } from '../../../node/protocol/fixtures.ts';
 import { createPureSigner } from '../../../support/pure-signer.ts';
 
 // g[verify trial.inherited]

@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { servedNodeOf } from '../../../../src/daemon/control/node-control.ts';
 import { readTrial } from '../../../../src/deploy/operate/changes/trial-steps.ts';
 import { trialStatusOf } from '../../../../src/deploy/operate/fleet/trial-view.ts';
-import { StoreError } from '../../../../src/store/index.ts';
+import { StoreError } from '../../../../src/node/store/index.ts';
 import { rollout, type TestNode, until } from '../../../actors/test-grove.ts';
 import { create, paramOf } from '../../apps/actors/app-fixture.ts';
 import {

@@ -1,6 +1,6 @@
 /** What a trial does for the programs that follow a param with `node.watch`. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { knownReports } from '../../../../src/operator/grove-view.ts';
+import { knownReports } from '../../../../src/node/operator/grove-view.ts';
 import type { TestNode } from '../../../actors/test-grove.ts';
 import {
   actor,

@@ -9,7 +9,7 @@ import { markAppsCopied, markAppsRestored } from '../../../../src/deploy/apps/st
 import type { DefinitionVerifier } from '../../../../src/deploy/ports.ts';
 import { neverOpens } from '../../../../src/deploy/rules.ts';
 import { openDeployStore } from '../../../../src/deploy/store/index.ts';
-import { formatTimestamp } from '../../../../src/protocol/index.ts';
+import { formatTimestamp } from '../../../../src/node/protocol/index.ts';
 import { SimulatedFiles } from '../../../../src/simulation/world/simulated-files.ts';
 import type { HookBehaviour } from '../../../../src/simulation/world/simulated-hooks.ts';
 import { SimulatedSigners, signedValue } from '../../../../src/simulation/world/simulated-signers.ts';

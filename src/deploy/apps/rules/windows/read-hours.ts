@@ -4,7 +4,7 @@
  * A text is cut into lists of days and lists of times, and each list is paired with its neighbour. Days without times are open all
  * day, so a wrong pairing restarts a service at noon. What must always hold: ambiguous hours are marked as ambiguous.
  */
-import { isParamKind, isSecretKind, type Result } from '../../../../protocol/index.ts';
+import { isParamKind, isSecretKind, type Result } from '../../../../node/protocol/index.ts';
 import { alwaysOpen, dayMinutes, dayNames, modulo, type WindowHours, weekMinutes } from './window-hours.ts';
 
 interface ReadHours {

@@ -13,8 +13,8 @@ import {
   say,
   type Wording,
   windowsOf,
-} from '../../../../protocol/index.ts';
-import type { ReportFacts } from '../../../../protocol/types.ts';
+} from '../../../../node/protocol/index.ts';
+import type { ReportFacts } from '../../../../node/protocol/types.ts';
 
 type Report = Pick<ReportFacts, 'seq' | 'apps'>;
 

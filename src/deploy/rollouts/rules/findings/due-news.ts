@@ -10,7 +10,7 @@
  * What must always hold: news is noted as delivered only when the receiver has accepted it. So no message waits in a queue, and each try
  * has the findings of the last look.
  */
-import { groupedBy } from '../../../../protocol/index.ts';
+import { groupedBy } from '../../../../node/protocol/index.ts';
 import {
   type Finding,
   findingKey,

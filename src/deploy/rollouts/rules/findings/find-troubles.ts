@@ -15,8 +15,8 @@ import {
   problemEntry,
   problemTable,
   someOf,
-} from '../../../../protocol/index.ts';
-import type { Described } from '../../../../protocol/problems/problem.ts';
+} from '../../../../node/protocol/index.ts';
+import type { Described } from '../../../../node/protocol/problems/problem.ts';
 import { troublesOf } from '../app-troubles.ts';
 import type { JudgedMember } from '../grove-verdicts.ts';
 import type { Said, VerdictCause } from '../member-status.ts';

@@ -1,5 +1,5 @@
 /** Puts a notifier's news into one message for a chat or a phone. The text leaves the grove, and members choose parts of it. */
-import { groupedBy, printable, someOf, utf8Length } from '../../../../protocol/index.ts';
+import { groupedBy, printable, someOf, utf8Length } from '../../../../node/protocol/index.ts';
 import type { AbortedTrial, AllClear, News } from './due-news.ts';
 import type { Finding, Subject } from './find-troubles.ts';
 

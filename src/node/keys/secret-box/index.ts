@@ -1,0 +1,149 @@
+/**
+ * Encrypts secret values at rest: AES-256-GCM with a key in `apps.key` of the data directory, created with the first
+ * secret. A sealed text is `s1.KEY.NONCE.DATA` in base64url: the version, the start of the key's hash (to
+ * distinguish a wrong key from damage), a random nonce, and ciphertext with tag.
+ */
+import { createCipheriv, createDecipheriv, createHash, type DecipherGCM, randomBytes } from 'node:crypto';
+import { closeSync, constants, fstatSync, lstatSync, openSync, readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { createFileDurably, errorCode } from '../../../support/files/index.ts';
+import type { SecretBox, SecretFailure, SecretPlace } from '../../ports/index.ts';
+import type { Result } from '../../protocol/types.ts';
+
+export const secretKeyFileName = 'apps.key';
+
+const version = 's1';
+const cipherName = 'aes-256-gcm';
+const keyBytes = 32;
+const nonceBytes = 12;
+const tagBytes = 16;
+const keyIdBytes = 6;
+/** Only the head: a counted repetition over megabytes of data overflows the stack. */
+const headPattern = /^s1\.([\w-]{8})\.([\w-]{16})\.(?=[\w-]{22})/;
+
+type KeyResult = Result<Buffer | null, SecretFailure>;
+type Refused = { readonly ok: false; readonly reason: SecretFailure };
+
+/** Reads or creates the key only when it is first needed. */
+export function openSecretBox(dataDirectory: string): SecretBox {
+  const path = join(dataDirectory, secretKeyFileName);
+  return {
+    seal(value, place) {
+      const held = readKey(path);
+      if (!held.ok) return held;
+      const key = held.value ?? createKey(path);
+      if (!Buffer.isBuffer(key)) return key;
+      const nonce = randomBytes(nonceBytes);
+      const cipher = createCipheriv(cipherName, key, nonce, { authTagLength: tagBytes });
+      cipher.setAAD(boundTo(place));
+      const data = Buffer.concat([cipher.update(value, 'utf8'), cipher.final(), cipher.getAuthTag()]);
+      const parts = [keyId(key), nonce, data].map((part) => part.toString('base64url'));
+      return { ok: true, value: [version, ...parts].join('.') };
+    },
+
+    open(sealed, place) {
+      const [head = '', id = '', nonce = ''] = headPattern.exec(sealed) ?? [];
+      const data = sealed.slice(head.length);
+      if (head === '' || /[^\w-]/.test(data)) {
+        return refuse(
+          'unknown_format',
+          'the stored secret has a format that this release of Grove cannot read',
+        );
+      }
+      const held = readKey(path);
+      if (!held.ok) return held;
+      const key = held.value;
+      if (key === null) {
+        return refuse(
+          'key_missing',
+          `${path} is gone or damaged, and secrets were sealed with it: ${howToRecover}`,
+        );
+      }
+      if (keyId(key).toString('base64url') !== id) {
+        return refuse('wrong_key', `${path} is not the key this secret was sealed with: ${howToRecover}`);
+      }
+      const cipher = createDecipheriv(cipherName, key, fromText(nonce), { authTagLength: tagBytes });
+      return unseal(cipher, fromText(data), place);
+    },
+  };
+}
+
+/** The key in a data directory. Null when its file is gone or has another size. */
+export function readSecretKey(dataDirectory: string): KeyResult {
+  return readKey(join(dataDirectory, secretKeyFileName));
+}
+
+export function isSealedWith(key: Buffer, sealed: string): boolean {
+  return headPattern.exec(sealed)?.[1] === keyId(key).toString('base64url');
+}
+
+const howToRecover = 'restore it from a backup, or set the secret anew';
+
+function unseal(cipher: DecipherGCM, data: Buffer, place: SecretPlace): Result<string, SecretFailure> {
+  cipher.setAAD(boundTo(place));
+  cipher.setAuthTag(data.subarray(-tagBytes));
+  try {
+    const value = Buffer.concat([cipher.update(data.subarray(0, -tagBytes)), cipher.final()]);
+    return { ok: true, value: value.toString('utf8') };
+  } catch {
+    // The decryption error has no further detail.
+    return refuse('damaged', `the secret stored for ${place.param} of ${place.app} was altered: set it anew`);
+  }
+}
+
+/** Associated data: unambiguous, whatever the names hold. */
+function boundTo({ app, param }: SecretPlace): Buffer {
+  return Buffer.from(JSON.stringify(['seedling app param', app, param]));
+}
+
+function keyId(key: Buffer): Buffer {
+  return createHash('sha256').update('seedling app key').update(key).digest().subarray(0, keyIdBytes);
+}
+
+function fromText(text: string): Buffer {
+  return Buffer.from(text, 'base64url');
+}
+
+/** Null when there is none, or only a damaged file. Read each time: a key that was replaced or opened to others is noticed at once. */
+function readKey(path: string): KeyResult {
+  let descriptor: number;
+  try {
+    descriptor = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW);
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT') return { ok: true, value: null };
+    return refuse('key_unusable', `${path} cannot be read (${codeOf(error)}): check its owner and mode`);
+  }
+  try {
+    const { mode, size } = fstatSync(descriptor);
+    if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
+      const octal = (mode & 0o777).toString(8).padStart(4, '0');
+      return refuse('key_exposed', `${path} is open to other users (mode ${octal}): run chmod 600 ${path}`);
+    }
+    return { ok: true, value: size === keyBytes ? readFileSync(descriptor) : null };
+  } catch (error) {
+    return refuse('key_unusable', `${path} cannot be read (${codeOf(error)})`);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+// g[impl healing.made-again]
+function createKey(path: string): Buffer | Refused {
+  const key = randomBytes(keyBytes);
+  try {
+    // An operator may still find the key in the damaged file.
+    if (lstatSync(path, { throwIfNoEntry: false })?.isFile()) renameSync(path, `${path}.damaged`);
+    createFileDurably(path, key, 0o600);
+    return key;
+  } catch (error) {
+    return refuse('key_unusable', `${path} cannot be made (${codeOf(error)}): check the data directory`);
+  }
+}
+
+function codeOf(error: unknown): string {
+  return errorCode(error) || String(error);
+}
+
+function refuse(kind: SecretFailure['kind'], message: string): Refused {
+  return { ok: false, reason: { kind, message } };
+}

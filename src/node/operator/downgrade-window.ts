@@ -1,0 +1,42 @@
+/**
+ * An upgrade that fails puts back the data that it saved before, and so would take back whatever the node has acknowledged since:
+ * a revocation, a withdrawn token, a recovery key. So the upgrade keeps a file in the data directory for as long as it may go back,
+ * and the node accepts no change while that file is there. The time in the file is only for the operator: an upgrade that overruns
+ * it can still go back.
+ */
+import { existsSync, lstatSync } from 'node:fs';
+import { join } from 'node:path';
+import { isCode, readTextFile } from '../../support/files/index.ts';
+import { formatTimestamp, parseTimestamp, problemOf, type Refused, refuse } from '../protocol/index.ts';
+import type { NodeView } from './node-view.ts';
+import type { Problem } from './served-node.ts';
+
+const fileName = 'may-go-back';
+const bytesMax = 256;
+
+/** Whether an upgrade has marked this data directory as one that it may still put back. */
+export function mayGoBack(dataDir: string): boolean {
+  return existsSync(join(dataDir, fileName));
+}
+
+/** Null while nothing can take the node's data back. */
+export function downgradeWindowProblem({ dataDir }: NodeView): Problem | null {
+  if (dataDir === undefined) return null;
+  const path = join(dataDir, fileName);
+  const problem = (untilMs: number | null) =>
+    problemOf('may-go-back', { path, until: untilMs === null ? null : formatTimestamp(untilMs) });
+  try {
+    if (lstatSync(path, { throwIfNoEntry: false }))
+      return problem(parseTimestamp(readTextFile(path, bytesMax).trim()));
+  } catch (error) {
+    // An unreadable file still exists, so the problem is raised without an end time.
+    if (!isCode((error as Error).cause, 'ENOENT')) return problem(null);
+  }
+  return null;
+}
+
+/** Refuses every change while an upgrade may still put the node's earlier data back. */
+export function refuseInDowngradeWindow(node: NodeView): Refused | null {
+  const problem = downgradeWindowProblem(node);
+  return problem && refuse('operation_in_progress', problem.message, { problem_code: problem.code });
+}

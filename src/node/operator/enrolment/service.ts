@@ -1,0 +1,540 @@
+/**
+ * The leader's side of enrolment: makes tokens, keeps their hashes, and publishes the machines that come with one as members, several
+ * in one payload.
+ */
+
+import { randomBytes } from 'node:crypto';
+import { whenStoreFails } from '../../../../actors/index.ts';
+import type { EnrolmentStore, StoredToken } from '../../ports/enrolment-store.ts';
+import {
+  encodeEnrolmentToken,
+  enrolmentTokenId,
+  formatTimestamp,
+  guardsOf,
+  hashOfSecret,
+  type Invite,
+  newcomerProblem,
+  printable,
+  refusalOf,
+  refuse,
+  shortFingerprint,
+} from '../../protocol/index.ts';
+import type { Change, Payload, Refusal, RequestActor, Result } from '../../protocol/types.ts';
+import { canBeDialled } from '../invite-builder.ts';
+import { messageCharactersMax } from '../limits.ts';
+import type { ListedToken, RefusedMachine } from '../results.ts';
+import type { PeerStatus } from '../served-node.ts';
+import type { Timers } from '../timers.ts';
+import {
+  opensGate,
+  refusalOfToken,
+  refuseCopy,
+  refuseRevoked,
+  refuseToken,
+  stateOfToken,
+  type TokenUse,
+} from './judge-token.ts';
+import { enrolmentLimits } from './limits.ts';
+import { RefusedMachines } from './refused-machines.ts';
+import { TokenEnds } from './token-ends.ts';
+
+/** What the enrolment service reads of its node. The simulation has its own. */
+export interface EnrolmentControl {
+  /** Needed for the list of refused machines only. */
+  readonly ownFingerprint?: string;
+  status():
+    | { readonly is_member: false; readonly own_fp: string }
+    | {
+        readonly is_member: true;
+        readonly own_fp: string;
+        readonly role: string;
+        readonly grove_id: string;
+        readonly leader_fp: string;
+      };
+  members(): Result<readonly { readonly fingerprint: string; readonly label: string }[], Refusal>;
+  peers(): Result<
+    readonly Pick<PeerStatus, 'fingerprint' | 'connected' | 'reached_at' | 'given_at'>[],
+    Refusal
+  >;
+  /** Needed for that list, and for tokens with groups. */
+  version(): Result<Payload, Refusal>;
+}
+
+export interface EnrolmentServiceOptions {
+  readonly store: EnrolmentStore;
+  readonly control: EnrolmentControl;
+  /** Calls `done` once, when the change is published or refused. No promise, because the simulation runs without the event loop. */
+  publish(
+    change: Change & { readonly kind: 'enrol' },
+    actor: RequestActor,
+    done: (outcome: Result<unknown, Refusal>) => void,
+  ): void;
+  readonly timers: Timers;
+  /** Wall-clock time in milliseconds. */
+  now(): number;
+  /** Milliseconds by a clock that nobody sets, and that goes on while the machine sleeps. Default: `now`. */
+  readonly elapsedMs?: (() => number) | undefined;
+  /** Called when the store fails outside a request. */
+  readonly failed?: (error: unknown) => void;
+  /** The 32 random bytes of a secret. Default: the system's. */
+  readonly randomBytes?: (length: number) => Uint8Array;
+  /** Whether the grove removed this member. */
+  wasRevoked(fingerprint: string): boolean;
+  /** What a new member dials. */
+  invite(): Result<Invite, Refusal>;
+}
+
+export interface NewToken {
+  readonly usesMax: number;
+  readonly expiresSeconds: number;
+  readonly labelPrefix: string | null;
+  readonly groups?: readonly string[];
+}
+
+export interface Admission {
+  readonly label: string;
+  readonly invite: Invite;
+}
+
+type AdmissionResult = Result<Admission, Refusal>;
+
+type TokenResult = { readonly token: StoredToken } | { readonly reason: Refusal };
+
+export interface EnrollingMachine {
+  /** Proved by the handshake. */
+  readonly fingerprint: string;
+  /** The public key that has this fingerprint. */
+  readonly key?: string | undefined;
+  readonly host: string;
+  /** Random, and the same in each request of one machine. Optional in a request. */
+  readonly machineId?: string | undefined;
+  /** As `RefusedMachine.from`. */
+  readonly from?: string | undefined;
+}
+
+interface Applicant extends EnrollingMachine {
+  readonly answer: (result: AdmissionResult) => void;
+}
+
+export class EnrolmentService {
+  readonly #options: EnrolmentServiceOptions;
+  /** Applicants by the hash of their token, until they are published. */
+  readonly #waiting = new Map<string, Applicant[]>();
+  readonly #ends: TokenEnds;
+  readonly #refused: RefusedMachines;
+
+  constructor(options: EnrolmentServiceOptions) {
+    const { store, timers, now, elapsedMs = now, failed = rethrow } = options;
+    this.#options = options;
+    this.#ends = new TokenEnds({ store, timers, now, elapsedMs, failed });
+    this.#refused = new RefusedMachines({ now, elapsedMs });
+  }
+
+  close(): void {
+    this.#ends.close();
+  }
+
+  // g[impl enrolment.gate]
+  /** Whether this key passes the trust gate. A member does, because the answer to its first request may have been lost. */
+  admits(fingerprint: string): boolean {
+    const nowMs = this.#options.now();
+    const activeTokens = this.#ends.tokens().filter(({ withdrawnAt }) => withdrawnAt === null);
+    return (
+      activeTokens.some((token) => opensGate(this.#useOf(token), nowMs)) ||
+      this.#labelOf(fingerprint) !== undefined
+    );
+  }
+
+  /** Notes a key that the trust gate of this node, or of a member, did not admit. */
+  knocked(fingerprint: string, from: string | null): void {
+    const cause = this.#options.wasRevoked(fingerprint) ? 'revoked' : 'gate-shut';
+    this.#refused.note({ fingerprint, cause, token: null, groups: [], host: null, from });
+  }
+
+  /** Where a machine is that asked this member, for `RefusedMachine.from`. */
+  through(member: string): string {
+    return `through ${this.#labelOf(member) ?? shortFingerprint(member)}`;
+  }
+
+  /** Empty on a node that does not lead. */
+  refused(): readonly RefusedMachine[] {
+    const asked = this.#refused.list();
+    const current = asked.length === 0 ? undefined : this.#options.control.version();
+    if (current?.ok !== true || current.value.leader_fp !== this.#options.control.ownFingerprint) return [];
+    const members = new Set(current.value.members.map(({ fp }) => fp));
+    return asked.filter(({ fingerprint }) => !members.has(fingerprint));
+  }
+
+  /** The public key of a refused machine, if it got as far as a request. */
+  keyOfRefused(fingerprint: string): string | undefined {
+    return this.#refused.keyOf(fingerprint);
+  }
+
+  /** Whether the store holds any token, also one that ended. Without tokens the node does not offer the protocol. */
+  get hasTokens(): boolean {
+    return this.#options.store.tokens().length > 0;
+  }
+
+  /** How much longer some token is valid; 0 when none is. */
+  validMs(): number {
+    const nowMs = this.#options.now();
+    const valid = this.#ends.tokens().filter((token) => stateOfToken(this.#useOf(token), nowMs) === 'valid');
+    return Math.max(0, ...valid.map(({ leftMs }) => leftMs ?? 0));
+  }
+
+  // g[impl enrolment.hashes]
+  create({
+    usesMax,
+    expiresSeconds,
+    labelPrefix,
+    groups = [],
+  }: NewToken): Result<ListedToken & { token: string }, Refusal> {
+    const { control, now, randomBytes: random = randomBytes } = this.#options;
+    const leading = this.#leading();
+    if (!leading.ok) return leading;
+    const invite = this.#options.invite();
+    if (!invite.ok) return invite;
+    const { names = [], inviters, ...grove } = invite.value;
+    const asked = askedWithToken(invite.value, control);
+    const isAsked = ({ fingerprint }: { readonly fingerprint: string }) => asked.includes(fingerprint);
+    const askedNames = names.filter(isAsked);
+    const where = {
+      inviters: inviters.filter(isAsked),
+      ...(askedNames.length === 0 ? {} : { names: askedNames }),
+    };
+    if (where.inviters.length === 0) return refusalOf('no-address');
+    const secret = Buffer.from(random(32)).toString('hex');
+    const hash = hashOfSecret(secret);
+    const token = {
+      hash,
+      groveId: leading.value,
+      labelPrefix,
+      ...(groups.length === 0 ? {} : { groups }),
+      usesMax,
+      createdAt: formatTimestamp(now()),
+      expiresAt: formatTimestamp(now() + expiresSeconds * 1_000),
+    };
+    try {
+      this.#ends.add(token);
+    } catch (error) {
+      if (error instanceof RangeError) return refuse('requirements_invalid', error.message);
+      throw error;
+    }
+    const view = viewOf({ token: { ...token, withdrawnAt: null }, enrolments: [] }, now());
+    return {
+      ok: true,
+      value: { token: encodeEnrolmentToken({ secret, invite: { ...grove, ...where } }), ...view },
+    };
+  }
+
+  list(): readonly ListedToken[] {
+    return this.#ends.tokens().map((token) => viewOf(this.#useOf(token), this.#options.now()));
+  }
+
+  /** `hash` is of a token in the list. Idempotent. */
+  withdraw(hash: string): void {
+    this.#options.store.withdraw(hash, formatTimestamp(this.#options.now()));
+  }
+
+  /** The tokens with which this key came, unless they are withdrawn. */
+  tokensOf(
+    fingerprint: string,
+  ): readonly { readonly id: string; readonly hash: string; readonly isValid: boolean }[] {
+    return this.#ends
+      .tokens()
+      .flatMap((token) => (token.withdrawnAt === null ? this.#useOf(token) : []))
+      .filter(({ enrolments }) => enrolments.some((enrolment) => enrolment.fingerprint === fingerprint))
+      .map((use) => ({
+        id: enrolmentTokenId(use.token.hash),
+        hash: use.token.hash,
+        isValid: stateOfToken(use, this.#options.now()) === 'valid',
+      }));
+  }
+
+  renameGroup(from: string, to: string): void {
+    this.#options.store.renameGroup(from, to);
+  }
+
+  /** The groups of the tokens that can let machines in, or that have done so and were not withdrawn. */
+  filledGroups(): readonly string[] {
+    const filling = this.list().filter(
+      ({ state, used, withdrawn_because }) =>
+        state === 'valid' || (used > 0 && withdrawn_because !== 'operator'),
+    );
+    return [...new Set(filling.flatMap(({ groups = [] }) => groups))];
+  }
+
+  /** Tokens by their short names. */
+  ids(): readonly { readonly id: string; readonly hash: string }[] {
+    return this.#options.store.tokens().map(({ hash }) => ({ id: enrolmentTokenId(hash), hash }));
+  }
+
+  /**
+   * Makes the machine with this proved key a member if the secret is that of a valid token. A member gets its invite with any
+   * secret. Throws when the store fails.
+   */
+  enrol(secret: string, machine: EnrollingMachine, answer: Applicant['answer']): void {
+    const { store, now } = this.#options;
+    const { fingerprint, host } = machine;
+    const judged = this.#judge(hashOfSecret(secret), machine);
+    if ('reason' in judged) answer({ ok: false, reason: judged.reason });
+    // g[impl enrolment.again]
+    else if ('label' in judged) answer(this.#admission(judged.label));
+    else {
+      // g[impl enrolment.once]
+      store.reserve(judged.token.hash, { fingerprint, host, at: formatTimestamp(now()) });
+      this.#gather(judged.token, { fingerprint, key: machine.key, host, answer });
+    }
+  }
+
+  /** `label`: a member has the machine's key already. Keeps the id of a machine that may come. */
+  #judge(hash: string, machine: EnrollingMachine): TokenResult | { readonly label: string } {
+    const { fingerprint, machineId } = machine;
+    const leading = this.#leading();
+    if (!leading.ok) return leading;
+    const label = this.#labelOf(fingerprint);
+    const judged = label === undefined ? this.#judgeToken(hash, leading.value, machine) : { label };
+    if ('reason' in judged) return judged;
+    if (this.#isCopy(leading.value, machine)) return { reason: refuseCopy(label) };
+    if (machineId !== undefined) this.#options.store.keepMachine(leading.value, fingerprint, machineId);
+    return judged;
+  }
+
+  /** The token with which a machine that is no member may come. Notes a refusal. */
+  #judgeToken(
+    hash: string,
+    groveId: string,
+    { fingerprint, key, host, from }: EnrollingMachine,
+  ): TokenResult {
+    const { now, wasRevoked } = this.#options;
+    const known = this.#ends.tokens().find((one) => one.hash === hash);
+    const token = known?.groveId === groveId ? known : undefined;
+    const refused = (cause: RefusedMachine['cause'], reason: Refusal) => {
+      const shown = { token: token ? enrolmentTokenId(hash) : null, groups: token?.groups ?? [] };
+      this.#refused.note({ fingerprint, cause, ...shown, host, from: from ?? null }, key);
+      return { reason };
+    };
+    if (wasRevoked(fingerprint)) return refused('revoked', refuseRevoked);
+    if (token === undefined) {
+      const why = known
+        ? 'the enrolment token is for a grove that this node left'
+        : 'the leader knows no such enrolment token';
+      return refused('unknown-token', refuseToken(why));
+    }
+    const use = this.#useOf(token);
+    const [reason, state] = [refusalOfToken(use, fingerprint, now()), stateOfToken(use, now())];
+    if (reason !== null)
+      return refused(reason === refuseRevoked || state === 'valid' ? 'revoked' : state, reason);
+    return { token };
+  }
+
+  // g[impl enrolment.together]
+  #gather(token: StoredToken, applicant: Applicant): void {
+    const waiting = this.#waiting.get(token.hash);
+    if (waiting !== undefined) {
+      waiting.push(applicant);
+      return;
+    }
+    this.#waiting.set(token.hash, [applicant]);
+    this.#options.timers.setTimeout(() => {
+      const applicants = this.#waiting.get(token.hash) ?? [];
+      this.#waiting.delete(token.hash);
+      const tokens = whenStoreFails(
+        () => this.#options.store.tokens(),
+        () => [],
+      );
+      if (tokens.some(({ hash, withdrawnAt }) => hash === token.hash && withdrawnAt !== null))
+        this.#answer(token.hash, applicants, { ok: false, reason: refuseToken('the token has ended') }, []);
+      else this.#publish(token, applicants, this.#groupsFor(token));
+    }, enrolmentLimits.gatherMs);
+  }
+
+  #publish(
+    token: StoredToken,
+    applicants: readonly Applicant[],
+    { joined, leftOut, message }: TokenGroups,
+  ): void {
+    const { hash, labelPrefix } = token;
+    const newcomers = applicants.map(({ fingerprint, key, host }) => ({
+      fp: fingerprint,
+      key,
+      wanted: labelPrefix ?? host,
+      isNumbered: labelPrefix !== null,
+      ...(joined.length === 0 ? {} : { groups: joined }),
+    }));
+    const id = enrolmentTokenId(hash);
+    const actor = { kind: 'token', id, display: `enrolment token ${id}` };
+    const change = { kind: 'enrol' as const, newcomers, ...(message === null ? {} : { message }) };
+    this.#options.publish(change, actor, (outcome) => {
+      // A change that came first may have made the groups conflict, and then nobody was added. Each new try has fewer groups.
+      const fitting = this.#groupsFor(token);
+      const isLeftOut = () => applicants.every(({ fingerprint }) => this.#labelOf(fingerprint) === undefined);
+      if (outcome.ok && fitting.joined.length < joined.length && isLeftOut())
+        this.#publish(token, applicants, fitting);
+      else {
+        this.#noteUnfitting(token, applicants, outcome);
+        this.#answer(hash, applicants, outcome, leftOut);
+      }
+    });
+  }
+
+  // g[impl capacity.token]
+  /** No operator sees the answer that a machine gets from a full grove. */
+  #noteUnfitting(
+    { hash, groups = [] }: StoredToken,
+    applicants: readonly Applicant[],
+    outcome: Result<unknown, Refusal>,
+  ): void {
+    if (outcome.ok || (outcome.reason.details?.cap_bytes ?? outcome.reason.details?.values_max) === undefined)
+      return;
+    const token = enrolmentTokenId(hash);
+    for (const { fingerprint, key, host, from = null } of applicants)
+      this.#refused.note({ fingerprint, cause: 'grove-full', token, groups, host, from }, key);
+  }
+
+  #groupsFor({ groups = [] }: StoredToken): TokenGroups {
+    const current = groups.length === 0 ? undefined : this.#options.control.version();
+    return current?.ok === true
+      ? fitGroups(current.value, groups)
+      : { joined: groups, leftOut: [], message: null };
+  }
+
+  /** Never throws: a failing store is an answer. */
+  #answer(
+    hash: string,
+    applicants: readonly Applicant[],
+    outcome: Result<unknown, Refusal>,
+    groupsLeftOut: readonly string[],
+  ): void {
+    const { store, control } = this.#options;
+    const members = control.members();
+    const labels = new Map(
+      members.ok ? members.value.map(({ fingerprint, label }) => [fingerprint, label]) : [],
+    );
+    for (const { fingerprint, answer } of applicants) {
+      const label = labels.get(fingerprint);
+      try {
+        if (label !== undefined) store.admit(hash, fingerprint, label, groupsLeftOut);
+        else store.release(hash, fingerprint);
+      } catch (cause) {
+        answer(refuse('internal', `the leader cannot store who came: ${(cause as Error).message}`));
+        continue;
+      }
+      if (label !== undefined) answer(this.#admission(label));
+      else if (outcome.ok) answer(groveIsFull);
+      else answer(guardsOf(outcome.reason).length > 0 ? leaderRefusesChanges : outcome);
+    }
+  }
+
+  // g[impl enrolment.copy]
+  /** Whether another machine has this key. */
+  #isCopy(groveId: string, { fingerprint, machineId }: EnrollingMachine): boolean {
+    const { store, control } = this.#options;
+    const first = store.machineOf(groveId, fingerprint);
+    if (first !== null) return first !== machineId;
+    if (fingerprint === control.status().own_fp) return true;
+    // A member that was invited by hand showed no id, but a linked member has joined and does not ask.
+    if (machineId === undefined || this.#labelOf(fingerprint) === undefined) return false;
+    const peers = control.peers();
+    return peers.ok && peers.value.some((peer) => peer.fingerprint === fingerprint && peer.connected);
+  }
+
+  #labelOf(fingerprint: string): string | undefined {
+    const members = this.#options.control.members();
+    return members.ok ? members.value.find((member) => member.fingerprint === fingerprint)?.label : undefined;
+  }
+
+  #admission(label: string): AdmissionResult {
+    const invite = this.#options.invite();
+    return invite.ok ? { ok: true, value: { label, invite: invite.value } } : invite;
+  }
+
+  #useOf(token: StoredToken): TokenUse {
+    return { token, enrolments: this.#options.store.enrolments(token.hash) };
+  }
+
+  /** The id of the grove that this node leads. */
+  #leading(): Result<string, Refusal> {
+    const status = this.#options.control.status();
+    if (status.is_member && status.role === 'leader') return { ok: true, value: status.grove_id };
+    if (!status.is_member) return refuse('requirements_invalid', refusalOf('no-grove').reason.message);
+    const message = 'this node does not lead its grove, and only the leader lets machines in with tokens';
+    return refuse('requirements_invalid', message, { leader_fp: status.leader_fp });
+  }
+}
+
+// g[impl enrolment.reachable]
+/** The leader, and the first members of the invite that can be dialled. */
+function askedWithToken({ inviters, leader_fp }: Invite, control: EnrolmentControl): readonly string[] {
+  const peers = control.peers();
+  const reached = new Set((peers.ok ? peers.value : []).filter(canBeDialled).map((peer) => peer.fingerprint));
+  const members = inviters.map(({ fingerprint }) => fingerprint).filter((member) => reached.has(member));
+  return [leader_fp, ...[...new Set(members)].slice(0, enrolmentLimits.tokenMembersMax)];
+}
+
+function rethrow(error: unknown): never {
+  throw error;
+}
+
+// g[impl enrolment.guarded]
+/** Replaces the refusal of a guard, whose advice to `--accept` it is of no use on the joining machine. */
+const leaderRefusesChanges = refuse(
+  'requirements_invalid',
+  'the leader refuses changes at present, so it cannot add this machine: look at `seedling-ctl status` on the leader',
+);
+
+const groveIsFull = refuse(
+  'requirements_invalid',
+  'the grove has as many members as there can be: revoke one on the leader',
+);
+
+// i[impl token.list]
+function viewOf(use: TokenUse, now: number): ListedToken {
+  const { token, enrolments } = use;
+  return {
+    id: enrolmentTokenId(token.hash),
+    state: stateOfToken(use, now),
+    uses: token.usesMax,
+    used: enrolments.length,
+    label_prefix: token.labelPrefix,
+    ...(token.groups === undefined ? {} : { groups: token.groups }),
+    created_at: token.createdAt,
+    expires_at: token.expiresAt,
+    withdrawn_at: token.withdrawnAt,
+    withdrawn_because: token.withdrawnAt === null ? null : (token.withdrawnBecause ?? 'operator'),
+    members: enrolments
+      .flatMap(({ label, ...rest }) => (label === null ? [] : [{ label, ...rest }]))
+      .map(({ fingerprint, label, host, at, groupsLeftOut }) => ({
+        fingerprint,
+        label,
+        host,
+        enrolled_at: at,
+        ...(groupsLeftOut === undefined ? {} : { groups_left_out: groupsLeftOut }),
+      })),
+  };
+}
+
+export interface TokenGroups {
+  readonly joined: readonly string[];
+  readonly leftOut: readonly string[];
+  /** For the history: why groups were left out; null when none was. */
+  readonly message: string | null;
+}
+
+/**
+ * Which of a token's groups a new machine joins. The groups may have changed since the token was made.
+ * Takes the groups in the token's order, and leaves out each one that does not go with those before it.
+ */
+function fitGroups(payload: Payload, groups: readonly string[]): TokenGroups {
+  const joined: string[] = [];
+  const leftOut: string[] = [];
+  let why: string | null = null;
+  for (const group of groups) {
+    const problem = newcomerProblem(payload, [...joined, group]);
+    (problem === null ? joined : leftOut).push(group);
+    why ??= problem?.reason.message ?? null;
+  }
+  const message =
+    why === null ? null : printable(`Not put into ${leftOut.join(', ')}: ${why}`, messageCharactersMax - 1);
+  return { joined, leftOut, message };
+}

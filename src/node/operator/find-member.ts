@@ -1,0 +1,53 @@
+/** Finds the member that an operator named by label or fingerprint, for all methods and commands. */
+
+import type { Named } from '../../support/text/index.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
+import { findNamed } from './find-named.ts';
+import { currentPayload, namedMembers } from './grove-view.ts';
+import type { NodeView } from './node-view.ts';
+import { entriesDown } from './read-history.ts';
+import type { ServedNode } from './served-node.ts';
+
+// i[impl grove.member-names]
+/** `text` is its label, its fingerprint, or the beginning of its fingerprint. */
+export function findMember(node: NodeView, text: string): Result<Named, Refusal> {
+  const members = namedMembers(node);
+  return members.ok ? findNamed(text, members.value, '`members`') : members;
+}
+
+// i[impl grove.invite-revoked]
+/**
+ * Finds a member that was revoked within the last day, whose whole fingerprint no list shows any more. A label means the member
+ * that had it last, and not one that this member had replaced.
+ */
+export function findRevoked(node: ServedNode, text: string): Result<Named, Refusal> {
+  const revoked = node.memberStates().filter(({ state }) => state === 'revoked');
+  const lastHolders = revoked.filter((one) => revoked.find((other) => isSameLabel(one, other)) === one);
+  const found = findNamed(text, lastHolders, '`rollout`');
+  return found.ok ? found : findNamed(text, revoked, '`rollout`');
+}
+
+function isSameLabel(one: Named, other: Named): boolean {
+  return one.label.toLowerCase() === other.label.toLowerCase();
+}
+
+/** The former label of a renamed member is left out: a file that still has it would take that member out of its groups. */
+export async function revokedNames(parts: NodeView): Promise<readonly string[]> {
+  const present = new Set(currentPayload(parts)?.members.map(({ fp }) => fp));
+  const lastHolders = new Map<string, string>();
+  for await (const { changes } of entriesDown(parts, currentPayload(parts)?.seq ?? 0)) {
+    for (const change of changes)
+      if (change.change === 'member-removed' && !lastHolders.has(change.label.toLowerCase()))
+        lastHolders.set(change.label.toLowerCase(), change.fingerprint);
+  }
+  const labels = new Set([
+    ...parts.store.formerLabels().map((label) => label.toLowerCase()),
+    ...lastHolders.keys(),
+  ]);
+  return [
+    ...[...labels].filter(
+      (label) => !present.has(lastHolders.get(label) ?? parts.store.labelChosenFor(label) ?? ''),
+    ),
+    ...parts.store.formerMembers().map(({ fingerprint }) => fingerprint),
+  ];
+}

@@ -1,0 +1,134 @@
+/** Reads the state of the grove from the snapshots of the running actors, and from the store. */
+
+import type { ActorRefFrom } from 'xstate';
+import {
+  bookOf,
+  failureOf,
+  type GroveSystem,
+  namedVersion,
+  noticesOf,
+  relayStateOf,
+  treeStateOf,
+  whenStoreFails,
+} from '../../../actors/index.ts';
+import { type peerMachine, peerName } from '../../../machines/index.ts';
+import type { ParkedPayload } from '../ports/index.ts';
+import { ByFingerprint, payloadView, problemOf, type RelayState, refusalOf } from '../protocol/index.ts';
+import type { Payload, Refusal, Result } from '../protocol/types.ts';
+import type { NodeView } from './node-view.ts';
+import type { StoredPayload } from './results.ts';
+import type { GroveState, Problem } from './served-node.ts';
+import type { NamedMember } from './settings/types.ts';
+import { namedMember } from './settings/views.ts';
+
+type View = Pick<NodeView, 'system'>;
+
+export function stateOf({ system }: View): GroveState {
+  const snapshot = system.supervisor.getSnapshot();
+  if (snapshot.matches('revoked') || snapshot.matches('removed')) return 'revoked';
+  if (snapshot.context.degraded !== null) return 'degraded';
+  if (snapshot.matches({ member: { following: 'suspectedRevoked' } })) return 'suspected-revoked';
+  if (snapshot.matches({ member: 'leading' })) return 'leading';
+  if (snapshot.matches({ member: 'following' })) return 'following';
+  if (snapshot.matches('joining')) return 'joining';
+  return snapshot.context.membership === null
+    ? 'outside'
+    : snapshot.context.membership.role === 'leader'
+      ? 'leading'
+      : 'following';
+}
+
+/** Null outside a grove. */
+export function currentPayload({ system }: View): Payload | null {
+  const { membership } = system;
+  const cached = membership === null ? null : system.cache.get(membership.version);
+  return cached === null ? null : cached.payload;
+}
+
+/** Links that both sides greeted on, by fingerprint. */
+export function connectedPeers({ system }: View) {
+  const { links } = noticesOf(system.supervisor.system).links;
+  const greeted = Object.values(links).filter(({ greetedAt }) => greetedAt !== null);
+  return new Map(greeted.map((link) => [link.fingerprint, link]));
+}
+
+/** The dial loop's address book, by fingerprint. */
+export function knownAddresses({ system }: View) {
+  return bookOf(system.supervisor.getSnapshot());
+}
+
+/** What the broadcast tree knows of each link. */
+export function knownLinks({ system }: View) {
+  return treeStateOf(system.supervisor.system) ?? { links: [] };
+}
+
+/** The newest report of each member, and members that this node lost. Their times are by the monotonic clock. */
+export function knownReports({ system }: View): Pick<RelayState, 'known' | 'lost'> {
+  return relayStateOf(system.supervisor.system) ?? { known: ByFingerprint.of([]), lost: [] };
+}
+
+/** The protocol version in the peer's last hello. */
+export function spokenOver({ system }: View, linkId: string): number | null {
+  const peer: ActorRefFrom<typeof peerMachine> | undefined = system.supervisor.system.get(peerName(linkId));
+  return peer?.getSnapshot().context.hello?.protocol_version ?? null;
+}
+
+/** By number, or a set-aside one by the beginning of its hash. Default: the one in force. */
+export function wantedVersion(node: NodeView, seq?: number | string): Result<Payload, Refusal> {
+  const current = currentPayload(node);
+  if (current === null) return refusalOf('no-grove');
+  if (seq === undefined || seq === current.seq) return { ok: true, value: current };
+  const stored = namedVersion(node.store, seq);
+  return stored.ok ? { ok: true, value: payloadView(stored.value.signed.payload) } : stored;
+}
+
+/** The version in force, refused on a node that does not lead. */
+export function ledVersion(node: NodeView): Result<Payload, Refusal> {
+  const current = wantedVersion(node);
+  const leader = current.ok ? current.value.leader_fp : node.ownFingerprint;
+  return leader === node.ownFingerprint ? current : refusalOf('not-leader', leader);
+}
+
+/** Like `wantedVersion`, as it was signed. */
+export function signedPayloadOf(
+  { system, store }: NodeView,
+  seq?: number | string,
+): Result<StoredPayload, Refusal> {
+  const { membership } = system.supervisor.getSnapshot().context;
+  if (membership === null) return refusalOf('no-grove');
+  const current = seq === undefined ? system.cache.get(membership.version) : null;
+  if (current !== null) return { ok: true, value: { ...current.signed } };
+  const stored = namedVersion(store, seq ?? membership.version.seq);
+  return stored.ok ? { ok: true, value: { ...stored.value.signed } } : stored;
+}
+
+export function namedMembers(node: View): Result<readonly NamedMember[], Refusal> {
+  const members = currentPayload(node)?.members.map(({ fp, label }) => ({ fingerprint: fp, label }));
+  return members === undefined ? refusalOf('no-grove') : { ok: true, value: members };
+}
+
+/** A member's label in the version in force, or else the beginning of its fingerprint. */
+export function memberName(node: View, fingerprint: string): string {
+  return namedMember(currentPayload(node) ?? { members: [] }, fingerprint).label;
+}
+
+/**
+ * The newest payload of the leader that is dated in the future of this node's clock, and waits for its time.
+ * Null also for an unreadable store, which is a problem of its own.
+ */
+export function futurePayload({ store }: Pick<NodeView, 'store'>): ParkedPayload | null {
+  const parked = whenStoreFails(
+    () => store.parked(),
+    () => [],
+  );
+  const waiting = parked.filter(({ reason }) => reason === 'created_in_future');
+  return waiting.toSorted((left, right) => right.seq - left.seq)[0] ?? null;
+}
+
+/** The problem of a node that has given up, or null while it works. It reads no database, because the node may have given up over that. */
+export function nodeFailed({ supervisor }: GroveSystem): Problem | null {
+  const snapshot = supervisor.getSnapshot();
+  const failure = failureOf(snapshot);
+  const beginsAgain = snapshot.status === 'active' && snapshot.context.input.beginsAgain === true;
+  return failure === null ? null : problemOf('node-failed', failure, beginsAgain);
+}

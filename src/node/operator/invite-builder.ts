@@ -1,0 +1,123 @@
+/** Builds an invite: the addresses to dial, the fingerprints expected there, and the leader to follow. */
+import { delay } from '../../../actors/index.ts';
+import {
+  type BookRow,
+  hasAnswered,
+  type Invite,
+  inviteFromParts,
+  inviteInvitersMax,
+  inviteNamesMax,
+  isNamedAddress,
+  isObject,
+  isPrivateAddress,
+  parseTimestamp,
+  refusalOf,
+} from '../protocol/index.ts';
+import type { Refusal, Result } from '../protocol/types.ts';
+import { knownAddresses, signedPayloadOf } from './grove-view.ts';
+import type { NodeView } from './node-view.ts';
+import type { PeerStatus, ServedNode } from './served-node.ts';
+
+const ownAddressesMax = 8;
+/** Members before the node's private addresses. More would push those out of the invite. */
+const earlyMembersMax = 3;
+
+// i[impl grove.invite] g[impl enrolment.reachable]
+/**
+ * In this order: the node's public addresses, linked members that a dial has reached (at a public address first), its private
+ * addresses, other linked members, and reached members without a link. Members behind NAT and the `invited` one are left out.
+ */
+export function buildInvite(
+  parts: { readonly node: ServedNode; dialableAddresses(): readonly string[] },
+  invited?: string,
+): Result<Invite, Refusal> {
+  const { node } = parts;
+  const status = node.status();
+  if (!status.is_member) return refusalOf('no-grove');
+  const payload = signedPayloadOf(node);
+  if (!payload.ok) return payload;
+  const peers = node.peers();
+  if (!peers.ok) return peers;
+
+  const own = parts.dialableAddresses().map((address) => ({ address, fingerprint: status.own_fp }));
+  const members = (connected: boolean, isHub: boolean) =>
+    peers.value
+      .filter((peer) => peer.connected === connected && canBeDialled(peer) === isHub)
+      .filter(({ fingerprint, behind_nat }) => fingerprint !== invited && behind_nat !== true)
+      .map((peer) => addressesOf(peer).map((address) => ({ address, fingerprint: peer.fingerprint })));
+  const isPrivate = ([first]: typeof own) => Number(isPrivateAddress(first?.address ?? ''));
+  const reached = members(true, true).toSorted((left, right) => isPrivate(left) - isPrivate(right));
+  const others = [...members(true, false), ...members(false, true)].flat();
+  const names = [...own, ...reached.flat(), ...others]
+    .filter(({ address }) => isNamedAddress(address))
+    .slice(0, inviteNamesMax);
+  const numbers = (some: typeof own) => some.filter(({ address }) => !isNamedAddress(address));
+  const ownNumbers = numbers(own).slice(0, ownAddressesMax);
+  const inviters = [
+    ...ownNumbers.filter(({ address }) => !isPrivateAddress(address)),
+    ...numbers(reached.slice(0, earlyMembersMax).flat()),
+    ...ownNumbers.filter(({ address }) => isPrivateAddress(address)),
+    ...numbers(reached.slice(earlyMembersMax).flat()),
+    ...numbers(others),
+  ]
+    .filter(({ address, fingerprint }) => inviteFromParts(address, fingerprint, status.leader_fp).ok)
+    .slice(0, inviteInvitersMax - names.length);
+  if (inviters.length === 0) return refusalOf('no-address');
+  const { recovery_key } = isObject(payload.value.payload) ? payload.value.payload : {};
+  return {
+    ok: true,
+    value: {
+      inviters,
+      ...(names.length === 0 ? {} : { names }),
+      leader_fp: status.leader_fp,
+      leader_key: payload.value.leader_key,
+      grove_id: status.grove_id,
+      ...(typeof recovery_key === 'string' && { recovery_key }),
+    },
+  };
+}
+
+/** A dial has reached the member, or an operator said where it is. */
+export function canBeDialled({ reached_at, given_at }: Pick<PeerStatus, 'reached_at' | 'given_at'>): boolean {
+  return reached_at !== undefined || given_at !== undefined;
+}
+
+/** The member's best IP address, the best one of the other IP version for a site that has only that, and its name. */
+function addressesOf(peer: PeerStatus): readonly string[] {
+  const known = [peer.reached_at, peer.given_at, ...peer.addresses].filter(
+    (address) => address !== undefined,
+  );
+  const [best, ...numbers] = known.filter((address) => !isNamedAddress(address));
+  const ofOtherVersion = canBeDialled(peer)
+    ? numbers.filter((address) => address.startsWith('[') !== best?.startsWith('['))
+    : [];
+  const second = ofOtherVersion.find((address) => !isPrivateAddress(address)) ?? ofOtherVersion[0];
+  return [best, second, known.find(isNamedAddress)].filter((address) => address !== undefined);
+}
+
+// g[impl enrolment.reachable]
+/** On the leader. A hub that was invited with `--at` and dialled the leader first is linked, and so no dial ever reaches it. */
+export function givenAddressOf(row: BookRow | undefined): Pick<PeerStatus, 'given_at'> {
+  if (row === undefined || row.lastConnectedAt === null) return {};
+  const given = row.addresses.flatMap(({ address, source }) => (source === 'configured' ? [address] : []));
+  const given_at = given.find((address) => !isPrivateAddress(address)) ?? given[0];
+  return given_at === undefined ? {} : { given_at };
+}
+
+const namedWithinMs = 5_000;
+const lookEveryMs = 100;
+
+// g[impl enrolment.reachable]
+/** Resolves when each hub that has just joined has named its own addresses, which takes it two seconds. */
+export async function hubsNamedAddresses(parts: NodeView): Promise<void> {
+  if (parts.system.membership?.role !== 'leader') return;
+  const isAwaited = (row: BookRow) =>
+    row.direction !== null &&
+    row.links === null &&
+    parts.clock.now() - (parseTimestamp(row.lastConnectedAt ?? '') ?? 0) < namedWithinMs &&
+    (hasAnswered(row) || givenAddressOf(row).given_at !== undefined);
+  for (let waitedMs = 0; waitedMs < namedWithinMs; waitedMs += lookEveryMs) {
+    if (!Object.values(knownAddresses(parts)).some(isAwaited)) return;
+    await delay(parts.clock, lookEveryMs);
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * What an operator's key leaves behind: the tokens that it made and the keys that it authorised, which work on without it.
+ *
+ * The node stores only who made what. A legacy is derived from that, so it is found however its key went, also by an edit of
+ * `authorized_keys`, and it ends by itself when its last token expires.
+ */
+
+import type { Named } from '../../support/text/index.ts';
+import type { EnrolmentService } from './enrolment/service.ts';
+import type { AuthorisedKeys } from './keys.ts';
+import type { MethodCall } from './method.ts';
+import type { KeyLegacy } from './results.ts';
+import { recordAudit } from './who-asked.ts';
+
+export interface RevokedKey extends Named, KeyLegacy {}
+
+interface Sources {
+  readonly keys: AuthorisedKeys;
+  readonly enrolment: { readonly service: Pick<EnrolmentService, 'list'> };
+}
+
+// i[impl keys.legacy]
+/** `made`: the fingerprint of a key, or the id of a token. The local key is never revoked, so it needs no record. */
+export function noteMade(call: MethodCall, made: string): void {
+  const { keys, key = '' } = call;
+  const maker = keys.find(key);
+  if (maker === null || maker.source === 'local') return;
+  const tokens = new Set(validTokens(call).map(({ id }) => id));
+  const working = call.keys.makings
+    .list()
+    .filter((one) => tokens.has(one.made) || keys.find(one.made) !== null)
+    .filter((one) => one.made !== made || one.fingerprint !== key);
+  keys.makings.replace([...working, { made, fingerprint: key, label: maker.label }]);
+}
+
+/** The key `spared` is left out of the legacy, with the keys and tokens that it made. */
+export function legacyOf(sources: Sources, maker: string, spared?: string): KeyLegacy {
+  const makings = sources.keys.makings.list();
+  const reached = new Set([maker]);
+  // The loop also visits the keys that it adds.
+  for (const key of reached)
+    for (const { made, fingerprint } of makings)
+      if (fingerprint === key && made !== spared) reached.add(made);
+  return {
+    keys: sources.keys
+      .list()
+      .filter(({ fingerprint }) => fingerprint !== maker && reached.has(fingerprint))
+      .map(({ fingerprint, label, role }) => ({ fingerprint, label, role })),
+    tokens: validTokens(sources)
+      .filter(({ id }) => reached.has(id))
+      .map(({ id, expires_at, members }) => ({
+        id,
+        expires_at,
+        admitted: members.map(({ label }) => label),
+      })),
+  };
+}
+
+/** The revoked keys of which something still works. */
+export function revokedWithLegacy(sources: Sources): readonly RevokedKey[] {
+  const makers = new Map(sources.keys.makings.list().map(({ fingerprint, label }) => [fingerprint, label]));
+  return [...makers]
+    .filter(([fingerprint]) => sources.keys.find(fingerprint) === null)
+    .map(([fingerprint, label]) => ({ fingerprint, label, ...legacyOf(sources, fingerprint) }))
+    .filter(hasAny);
+}
+
+export function hasAny({ keys, tokens }: KeyLegacy): boolean {
+  return keys.length + tokens.length > 0;
+}
+
+/** Accepts the legacy of the revoked key whose fingerprint begins so, and returns that key. Null if there is none. */
+export function dismissLegacy(call: MethodCall, digits: string): Named | null {
+  const key = revokedWithLegacy(call).find(({ fingerprint }) => fingerprint.startsWith(digits));
+  if (key === undefined) return null;
+  call.keys.makings.replace(
+    call.keys.makings.list().filter(({ fingerprint }) => fingerprint !== key.fingerprint),
+  );
+  const summary = `kept the keys and tokens that ${key.label} (${key.fingerprint}) made`;
+  recordAudit(call, '/grove/undone/dismiss', summary);
+  return key;
+}
+
+function validTokens({ enrolment }: Sources) {
+  return enrolment.service.list().filter(({ state }) => state === 'valid');
+}

@@ -1,0 +1,61 @@
+/**
+ * The key of the local command line: `local.key` in the data directory. The daemon creates and authorises it, and
+ * only the daemon's user can read it. Users who can read the data directory can therefore operate the node.
+ */
+import { accessSync, constants, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fileReason, inDataDirectory, makeDirectory } from '../../support/files/index.ts';
+import { DamagedKeyError, type Identity, IdentityError, loadIdentityFile } from '../transport/index.ts';
+import { type Environment, localKeyFileName, unreadable, userStateDirectory } from './data-directory.ts';
+import { OperatorError } from './operator-error.ts';
+
+// i[impl local.key] g[impl healing.made-again]
+/** For the daemon, at every start: makes the key when it is missing or damaged. Returns the fingerprint to authorise. Throws `IdentityError`. */
+export function ensureLocalOperatorKey(dataDirectory: string): string {
+  const path = join(dataDirectory, localKeyFileName);
+  try {
+    return loadIdentityFile(path).fingerprint;
+  } catch (error) {
+    if (!(error instanceof DamagedKeyError)) throw error;
+    rmSync(path);
+    return loadIdentityFile(path).fingerprint;
+  }
+}
+
+/**
+ * Reads the key for the command line. Never creates a key, because the running node would refuse it. Throws `OperatorError`.
+ */
+export function readLocalOperatorKey(dataDirectory: string): Identity {
+  const path = join(dataDirectory, localKeyFileName);
+  const load = () => {
+    accessSync(path, constants.R_OK);
+    return loadIdentityFile(path);
+  };
+  return asOperatorError(
+    () => inDataDirectory(dataDirectory, [localKeyFileName], load),
+    (cause) => unreadable(path, dataDirectory, cause),
+  );
+}
+
+/** The user's own key, for nodes elsewhere: made at first use, in a directory of the user's own. Throws `OperatorError`. */
+export function loadUserKey(environment: Environment): Identity {
+  const path = join(userStateDirectory(environment), 'client.key');
+  const load = () => {
+    makeDirectory(dirname(path), 0o700);
+    return loadIdentityFile(path);
+  };
+  return asOperatorError(
+    load,
+    (cause) =>
+      `your own key ${path} cannot be made or read (${fileReason(cause)}): set XDG_STATE_HOME to a directory of yours`,
+  );
+}
+
+function asOperatorError(load: () => Identity, describe: (cause: unknown) => string): Identity {
+  try {
+    return load();
+  } catch (cause) {
+    const message = cause instanceof IdentityError ? cause.message : describe(cause);
+    throw new OperatorError('local_files', message, { cause });
+  }
+}

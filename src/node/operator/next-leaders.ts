@@ -1,0 +1,66 @@
+/** Who could lead next: the keys that can still take the grove, and whether a candidate is heard. */
+import { delay } from '../../../actors/index.ts';
+import type { GroveStore } from '../ports/index.ts';
+import { type GrantedTermChain, grantedTermChains, leadingRights, payloadView } from '../protocol/index.ts';
+import type { Payload } from '../protocol/types.ts';
+import { currentPayload, knownAddresses, knownReports } from './grove-view.ts';
+import type { NodeView } from './node-view.ts';
+import type { LeadingKey } from './results.ts';
+
+// g[impl removal.keys-that-lead]
+export function leadingKeys(parts: NodeView): readonly LeadingKey[] {
+  const payload = currentPayload(parts);
+  if (payload?.terms === undefined) return [];
+  const rows = parts.store.leadingKeys();
+  const remembered = rows.flatMap(({ fingerprint, termChain }) =>
+    termChain === null ? [] : [{ fingerprint, termChain }],
+  );
+  const rights = leadingRights(payload, [...remembered, ...grantsInHistory(parts.store, payload)]);
+  return [...rights].map(([fingerprint, why]) => {
+    const member = payload.members.find(({ fp }) => fp === fingerprint);
+    const row = rows.find((known) => known.fingerprint === fingerprint);
+    const is_member = member !== undefined;
+    const is_destroyed = !is_member && row?.isDestroyed === true;
+    return { fingerprint, label: member?.label ?? row?.label ?? null, why, is_member, is_destroyed };
+  });
+}
+
+/** Reading old payloads takes time, and their grants are the same until the next payload. */
+const grantsBefore = new WeakMap<Payload, readonly GrantedTermChain[]>();
+
+/** The grants of the payloads that the terms went on from. An earlier program did not note them when a term ended. */
+function grantsInHistory(store: GroveStore, payload: Payload): readonly GrantedTermChain[] {
+  return grantsBefore.getOrInsertComputed(payload, () =>
+    (payload.terms ?? []).slice(1).flatMap(({ after }) => {
+      const base = after === undefined ? null : store.payloadAt(after.seq);
+      return base === null ? [] : grantedTermChains(payloadView(base.signed.payload));
+    }),
+  );
+}
+
+// g[impl terms.heard]
+/** Addresses of a member come from its own links, from those of other members, or from an operator. */
+export function wasHeard(parts: NodeView, fingerprint: string): boolean {
+  if (knownReports(parts).known.get(fingerprint) !== undefined) return true;
+  const row = knownAddresses(parts)[fingerprint];
+  if (row === undefined) return false;
+  return (
+    row.lastConnectedAt !== null ||
+    row.addresses.some(({ source }: { readonly source: string }) => source !== 'configured')
+  );
+}
+
+const firstLinkWithinMs = 3_000;
+const lookEveryMs = 50;
+
+export async function isTrueSoon(
+  { clock }: NodeView,
+  isTrue: (waitedMs: number) => boolean,
+  withinMs = firstLinkWithinMs,
+): Promise<boolean> {
+  for (let waitedMs = 0; !isTrue(waitedMs); waitedMs += lookEveryMs) {
+    if (waitedMs >= withinMs) return false;
+    await delay(clock, lookEveryMs);
+  }
+  return true;
+}

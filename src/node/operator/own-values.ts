@@ -1,0 +1,60 @@
+/** This node's own values of the grove's params, each with the level that it comes from. */
+import { lastListing } from '../../../actors/index.ts';
+import { isListed, isParamKind, isSealed, isSecretKind, refusalOf, valuesOf } from '../protocol/index.ts';
+import type { Payload, Refusal, Result } from '../protocol/types.ts';
+import { currentPayload } from './grove-view.ts';
+import type { NodeView } from './node-view.ts';
+import type { ParamStatus } from './results.ts';
+import type { ValueSource } from './settings/types.ts';
+import { showValue, sourceOf } from './settings/views.ts';
+
+type OwnParts = Pick<NodeView, 'system' | 'store' | 'ownFingerprint'>;
+
+/** By the payload that has removed the node. The search reads the history. */
+const keptPayloads = new WeakMap<Payload, Payload>();
+
+// g[impl levels.removal]
+/**
+ * The payload that this node's own values are read from; null outside a grove. A removal drops the node's groups and own values,
+ * and the grove's values were never meant for it. So a removed node reads the last version that listed it.
+ */
+export function ownPayload(parts: OwnParts): Payload | null {
+  const { system, store, ownFingerprint } = parts;
+  const current = currentPayload(parts);
+  if (current === null || isListed(system.membership?.members ?? [], ownFingerprint)) return current;
+  const find = () => lastListing(store, ownFingerprint)?.payload ?? withStoredValues(current, store);
+  return keptPayloads.getOrInsertComputed(current, find);
+}
+
+/** For a history that has lost that version. The rows that apps follow still have the node's plain values. */
+function withStoredValues({ trial: _trial, ...current }: Payload, store: OwnParts['store']): Payload {
+  const params = store
+    .params()
+    .flatMap(({ name, kind, value }) =>
+      isParamKind(kind) && isSecretKind(kind) ? [] : [{ name, kind, value }],
+    );
+  return { ...current, params, secrets: [], values: [] };
+}
+
+/** By the name of the param. Empty outside a grove. */
+export function ownSources(parts: OwnParts): ReadonlyMap<string, ValueSource> {
+  const payload = ownPayload(parts);
+  if (payload === null) return new Map();
+  return new Map(
+    valuesOf(payload, parts.ownFingerprint).map((value) => [value.name, sourceOf(payload, value)]),
+  );
+}
+
+/** With `only`: the value of that param. */
+export function ownParams(node: OwnParts, only?: string): Result<readonly ParamStatus[], Refusal> {
+  const payload = ownPayload(node);
+  if (payload === null) return refusalOf('no-grove');
+  const changedAt = new Map(node.store.params().map(({ name, version_seq }) => [name, version_seq]));
+  const params = valuesOf(payload, node.ownFingerprint)
+    .filter(({ name }) => only === undefined || name === only)
+    .map((value) => ({
+      ...showValue(payload, value),
+      version_seq: isSealed(value) ? value.seq : (changedAt.get(value.name) ?? payload.seq),
+    }));
+  return { ok: true, value: params };
+}

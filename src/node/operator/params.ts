@@ -1,0 +1,83 @@
+/** The parameters that several methods share. */
+
+import * as z from 'zod';
+import { didYouMean } from '../../support/text/index.ts';
+import {
+  guardCodes,
+  guardTable,
+  isHex,
+  labelCharactersMax,
+  labelProblem,
+  paramValueProblem,
+  publicKeyRefusal,
+} from '../protocol/index.ts';
+import { usesMax } from './enrolment/limits.ts';
+import { messageCharactersMax } from './limits.ts';
+import { hashSchema, nameSchema, paramNameSchema, seqSchema } from './schemas.ts';
+
+export const requestIdSchema = z.string().regex(/^[\w-]{8,64}$/, 'must be 8 to 64 letters, digits, - and _');
+
+const messageSchema = z
+  .string()
+  .trim()
+  .refine(
+    (text) => [...text].length <= messageCharactersMax,
+    `must have at most ${messageCharactersMax} characters`,
+  )
+  .refine((text) => paramValueProblem('text', text) === null, 'must be one line without control characters');
+
+const guardCodeSchema = z.string().refine((code) => Object.hasOwn(guardTable, code), {
+  error: ({ input }) =>
+    `is no guard's code: ${didYouMean(String(input), guardCodes) ?? 'a refusal names the codes that apply'}`,
+});
+
+// i[impl guards.accept]
+export const acceptOptions = { accept: z.array(guardCodeSchema).max(64).optional() };
+
+/** Every change of a grove can be made conditional, let past guards, explained, and withdrawn while it waits. */
+export const changeOptions = {
+  expect_seq: seqSchema.optional(),
+  ...acceptOptions,
+  request_id: requestIdSchema.optional(),
+  message: messageSchema.optional(),
+};
+
+export const paramsParams = () =>
+  z.strictObject({ on: nameSchema.optional(), name: paramNameSchema.optional() });
+
+export const valuesParams = () =>
+  z.strictObject({
+    name: paramNameSchema.optional(),
+    seq: seqSchema.optional(),
+    hash: hashSchema.optional(),
+  });
+
+export type ParamsRequest = z.infer<ReturnType<typeof paramsParams>>;
+export type ValuesRequest = z.infer<ReturnType<typeof valuesParams>>;
+
+export const sha256Schema = () => z.string().regex(/^[0-9a-f]{64}$/, 'must be 64 lowercase hex digits');
+
+/** What the recovery key signed, where that key is: it never reaches a node. */
+export const recoverySchema = z.strictObject({
+  number: z.int().min(0),
+  grant: z.string().refine((text) => isHex(text, 64), 'must be 128 lowercase hex digits'),
+});
+
+/** A version by its number, or a set-aside one by its hash. */
+export const fromSchema = z.union([seqSchema, hashSchema]);
+
+export const recoveryKeySchema = z
+  .string()
+  .refine((text) => publicKeyRefusal(text) === null, 'must be a public key, 64 lowercase hex digits');
+
+/** Room for the number behind it. */
+const labelPrefixCharactersMax = labelCharactersMax - String(usesMax).length;
+
+export const labelPrefixSchema = z.string().superRefine((text, context) => {
+  const problem = labelProblem(text);
+  if (problem !== null) context.addIssue({ code: 'custom', message: problem });
+  else if ([...text].length > labelPrefixCharactersMax || text.trimStart() !== text) {
+    const message = `must have at most ${labelPrefixCharactersMax} characters and not begin with a blank`;
+    context.addIssue({ code: 'custom', message });
+  }
+});

@@ -1,0 +1,55 @@
+/** Which members a value for the grove or a group reaches, and which keep a value of a narrower level. Pure. */
+
+import { naturalOrder } from '../../../support/text/index.ts';
+import { ctlStep, isFingerprint, isSealed } from '../../protocol/index.ts';
+import type { Payload, Place, Value } from '../../protocol/types.ts';
+import { namedMember } from './views.ts';
+
+/** The part of a version that says who gets which value. */
+export type Assignments = Pick<Payload, 'members' | 'groups' | 'values'>;
+
+const notesMax = 10;
+
+/** The fingerprints of the members that get a value set at `on`, which is undefined for the grove. */
+export function membersGetting(grove: Assignments, name: string, on: string | undefined): readonly string[] {
+  const keeping = new Set(narrowerValues(grove, name, on).flatMap((value) => membersOf(grove, value.on)));
+  return membersOf(grove, on).filter((fp) => !keeping.has(fp));
+}
+
+/** A member that is exempt from an app has no release, and gets no note. */
+export function keptValueNotes(grove: Assignments, name: string, on: string | undefined): readonly string[] {
+  const notes = narrowerValues(grove, name, on)
+    .filter((value) => value.kind !== 'app' || isSealed(value) || value.value !== '')
+    .map(({ kind, on: level = '' }) => {
+      const member = isFingerprint(level) ? namedMember(grove, level) : null;
+      const unset = ctlStep('grove param unset', name, '--on', member ?? level).text;
+      return `${member?.label ?? `The group ${level}`} keeps its own ${kind === 'app' ? 'release' : 'value'}: ${unset} ends that.`;
+    })
+    .sort(naturalOrder);
+  const rest = `So do ${notes.length - notesMax + 1} more: see \`seedling-ctl params --all\`.`;
+  return notes.length <= notesMax ? notes : [...notes.slice(0, notesMax - 1), rest];
+}
+
+/** Adds `keptValueNotes` to the answer to a change of `place`. */
+export function withKeptValues<Published extends { readonly notes?: readonly string[] }>(
+  published: Published,
+  grove: Assignments,
+  { name, on }: Place,
+): Published {
+  const kept = keptValueNotes(grove, name, on);
+  return kept.length === 0
+    ? published
+    : { ...published, notes: [...(published.notes ?? []), ...kept], warnings: kept };
+}
+
+function narrowerValues(grove: Assignments, name: string, on: string | undefined): readonly Value[] {
+  const members = new Set(membersOf(grove, on));
+  return (grove.values ?? []).filter(
+    (value) => value.name === name && value.on !== on && (on === undefined || members.has(value.on ?? '')),
+  );
+}
+
+function membersOf({ members, groups = [] }: Assignments, on: string | undefined): readonly string[] {
+  if (on === undefined) return members.map(({ fp }) => fp);
+  return groups.find(({ name }) => name === on)?.members ?? [on];
+}

@@ -1,0 +1,109 @@
+/** Finds the members, groups and levels that an operator named in a request, which may name thousands. */
+
+import { didYouMean, foldCase, plainLabel } from '../../../support/text/index.ts';
+import { isFingerprint, memoized, printable, refuse } from '../../protocol/index.ts';
+import type { Payload, Place, Refusal, Result } from '../../protocol/types.ts';
+import { findNamed } from '../find-named.ts';
+
+const nameCharactersMax = 64;
+
+export class Names {
+  readonly #payload: Pick<Payload, 'members' | 'groups'>;
+  /** The spelling of each group, by its name in lower case. */
+  readonly #groups = new Map<string, string>();
+
+  constructor(payload: Pick<Payload, 'members' | 'groups'>) {
+    this.#payload = payload;
+    for (const { name } of payload.groups ?? []) this.#groups.set(foldCase(name), name);
+  }
+
+  /** The name of a group that exists, or that `spellGroup` has seen. */
+  group(text: string): Result<string, Refusal> {
+    const name = this.#groups.get(foldCase(text));
+    if (name !== undefined) return { ok: true, value: name };
+    const group = printable(text, nameCharactersMax);
+    const next = didYouMean(group, [...this.#groups.values()]) ?? 'see `group list`';
+    return refuse('not_found', `no group is called "${group}": ${next}`, { group });
+  }
+
+  /** The name of a group that the request may make: as the grove spells it, or else as given. */
+  spellGroup(text: string): string {
+    const name = this.#groups.get(foldCase(text)) ?? plainLabel(text);
+    this.#groups.set(foldCase(name), name);
+    return name;
+  }
+
+  spellGroups(texts: readonly string[]): readonly string[] {
+    return [...new Set(texts.map((text) => this.spellGroup(text)))];
+  }
+
+  /** The fingerprint, found like `findMember` does. */
+  member(text: string): Result<string, Refusal> {
+    const members = indexMembers(this.#payload.members);
+    const exact = members.exact.get(text) ?? null;
+    if (exact !== null) return { ok: true, value: exact };
+    const found = findNamed(text, members.all, '`members`');
+    return found.ok ? { ok: true, value: found.value.fingerprint } : found;
+  }
+
+  /** Fingerprints, each once. */
+  members(texts: readonly string[]): Result<readonly string[], Refusal> {
+    const found = new Set<string>();
+    for (const text of texts) {
+      const member = this.member(text);
+      if (!member.ok) return member;
+      found.add(member.value);
+    }
+    return { ok: true, value: [...found] };
+  }
+
+  /** A group's name or a member's fingerprint. Without a text it is the grove's level, which has no `on`. */
+  level(text: string | undefined): Result<{ readonly on?: string }, Refusal> {
+    if (text === undefined) return { ok: true, value: {} };
+    const group = this.#groups.get(isFingerprint(text) ? text : foldCase(text));
+    if (group !== undefined) return { ok: true, value: { on: group } };
+    const member = this.member(text);
+    if (member.ok) return { ok: true, value: { on: member.value } };
+    if (member.reason.code !== 'not_found') return member;
+    const typed = printable(text, nameCharactersMax);
+    const known = [...this.#groups.values(), ...this.#payload.members.map(({ label }) => label)];
+    const next = didYouMean(typed, known) ?? 'see `group list` and `members`';
+    return refuse('not_found', `no member or group is called "${typed}": ${next}`, { field: 'on' });
+  }
+
+  /** The same places, each on the level that its `on` names. */
+  places(
+    given: readonly { readonly name: string; readonly on?: string | undefined }[],
+  ): Result<readonly Place[], Refusal> {
+    const places: Place[] = [];
+    for (const { name, on } of given) {
+      const level = this.level(on);
+      if (!level.ok) return level;
+      places.push({ name, ...level.value });
+    }
+    return { ok: true, value: places };
+  }
+
+  /** The named members and the members of the named groups, ascending. */
+  membersOfLevels(texts: readonly string[]): Result<readonly string[], Refusal> {
+    const found = new Set<string>();
+    for (const text of texts) {
+      const level = this.level(text);
+      if (!level.ok) return level;
+      const { on = '' } = level.value;
+      for (const fp of this.#payload.groups?.find(({ name }) => name === on)?.members ?? [on]) found.add(fp);
+    }
+    return { ok: true, value: [...found].sort() };
+  }
+}
+
+/** `exact` has the texts that can mean one member only. A label of hex digits may also begin a fingerprint. */
+const indexMembers = memoized((members: Payload['members']) => {
+  const exact = new Map<string, string | null>();
+  for (const { fp, label } of members) {
+    const plain = plainLabel(label);
+    exact.set(plain, exact.has(plain) || /^[0-9a-f\s:-]+$/i.test(plain) ? null : fp);
+  }
+  for (const { fp } of members) exact.set(fp, fp);
+  return { all: members.map(({ fp, label }) => ({ fingerprint: fp, label })), exact };
+});

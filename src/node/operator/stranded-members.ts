@@ -1,0 +1,170 @@
+/**
+ * Keeps the leader from revoking the last hub that some members know. Reports carry no addresses, so the leader concludes what a
+ * member knows: a hub is known to the members that hold a version which lists it, and that were running after it had joined.
+ * Where the evidence is missing, the member counts as stranded, because a needless refusal is cheaper than a journey.
+ */
+
+import type { Named } from '../../support/text/index.ts';
+import type { Refused } from '../protocol/index.ts';
+import {
+  fewOf,
+  guarded,
+  isListed,
+  isPrivateAddress,
+  memberFingerprints,
+  normalisePeerAddress,
+  parseNamedAddress,
+  printable,
+} from '../protocol/index.ts';
+import { wantedVersion } from './grove-view.ts';
+import type { KnownMember, PeerStatus, ServedNode } from './served-node.ts';
+
+type KnownPeer = Pick<
+  PeerStatus,
+  'fingerprint' | 'connected' | 'addresses' | 'reached_at' | 'given_at' | 'behind_nat' | 'last_connected_at'
+>;
+
+/** What the leader knows of the other members. */
+export interface FleetEvidence {
+  readonly peers: readonly KnownPeer[];
+  readonly members: readonly KnownMember[];
+  /** A member has dialled the leader. */
+  readonly wasDialled: boolean;
+  /** The members of a version, ascending; null when the leader no longer has it. */
+  listedBy(seq: number): readonly string[] | null;
+}
+
+const namedMax = 10;
+const running: readonly KnownMember['state'][] = ['up-to-date', 'applying', 'failing', 'behind'];
+
+/** Null when the removal may go ahead. `successorAt`: the address of a new machine that replaces the hub in the same version. */
+export function refuseStranding(
+  node: ServedNode,
+  hub: Named | undefined,
+  successorAt?: string,
+): Refused | null {
+  return hub === undefined ? null : (refuseStrandingAll(node, [hub], successorAt)[0] ?? null);
+}
+
+// g[impl removal.last-hub]
+/** For members that go in one version: none of them counts as another hub, or as stranded. */
+export function refuseStrandingAll(
+  node: ServedNode,
+  gone: readonly Named[],
+  successorAt?: string,
+): readonly Refused[] {
+  const peers = node.peers();
+  if (!peers.ok) return [];
+  const hubs = new Set(hubsAmong(peers.value).map(({ fingerprint }) => fingerprint));
+  const goneHubs = gone.filter(({ fingerprint }) => hubs.has(fingerprint));
+  if (goneHubs.length === 0) return [];
+  const status = node.status();
+  if (!status.is_member || status.role !== 'leader') return [];
+  const lists = new Map<number, readonly string[] | null>();
+  const listedBy = (seq: number) =>
+    lists.getOrInsertComputed(seq, () => {
+      const version = wantedVersion(node, seq);
+      return version.ok ? memberFingerprints(version.value) : null;
+    });
+  const leaving = new Set(gone.map(({ fingerprint }) => fingerprint));
+  const fleet = {
+    peers: peers.value,
+    members: node.memberStates().filter(({ fingerprint }) => !leaving.has(fingerprint)),
+    wasDialled: status.was_dialled === true,
+    listedBy,
+  };
+  return goneHubs.flatMap((hub) => {
+    const stranded = strandedWithout(fleet, hub.fingerprint, successorAt);
+    if (stranded.length === 0) return [];
+    const names = stranded.map(({ label }) => printable(label, 64));
+    const facts = { hub: printable(hub.label, 64), labels: fewOf(names, namedMax) };
+    return guarded('last-hub', facts, { stranded: stranded.map(({ fingerprint }) => fingerprint) });
+  });
+}
+
+export function strandedWithout(
+  fleet: FleetEvidence,
+  fingerprint: string,
+  successorAt?: string,
+): readonly Named[] {
+  const hubs = hubsAmong(fleet.peers);
+  const hub = hubs.find((one) => one.fingerprint === fingerprint);
+  if (hub === undefined) return [];
+  const states = new Map(fleet.members.map((member) => [member.fingerprint, member.state]));
+  const others = hubs.filter(
+    (one) => one !== hub && running.includes(states.get(one.fingerprint) ?? 'unknown'),
+  );
+  if (keepsAnswering(hub, others, successorAt)) return [];
+  const dialable = new Set(hubs);
+  const dependants = new Set(
+    fleet.peers
+      .filter((peer) => !dialable.has(peer) && !reachesLeader(peer, fleet, hub))
+      .map((peer) => peer.fingerprint),
+  );
+  return fleet.members.filter((member) => {
+    // A member that never reported has not joined, and gets a fresh invite when it does.
+    if (!dependants.has(member.fingerprint) || member.seq === null) return false;
+    const listed = fleet.listedBy(member.seq);
+    if (listed !== null && !isListed(listed, fingerprint)) return false;
+    return !others.some((other) => knowsHub(fleet, member, other));
+  });
+}
+
+/** The members that can be dialled. Where some have a public address, a private one serves its own site only. */
+function hubsAmong(peers: readonly KnownPeer[]): readonly KnownPeer[] {
+  const dialable = peers.filter((peer) => dialledAt(peer).length > 0);
+  const inPublic = dialable.filter(isInPublic);
+  return inPublic.length > 0 ? inPublic : dialable;
+}
+
+function isInPublic(peer: KnownPeer): boolean {
+  return !dialledAt(peer).every(isPrivateAddress);
+}
+
+function dialledAt({ reached_at, given_at }: KnownPeer): readonly string[] {
+  return [reached_at, given_at].filter((address) => address !== undefined);
+}
+
+/** Whether members find another machine where the hub was. The hub's name can be pointed to a successor at any address. */
+function keepsAnswering(
+  hub: KnownPeer,
+  others: readonly KnownPeer[],
+  successorAt: string | undefined,
+): boolean {
+  const names = hub.addresses.filter((address) => parseNamedAddress(address) !== null);
+  const known = [...dialledAt(hub), ...names];
+  if (
+    successorAt !== undefined &&
+    (names.length > 0 || known.includes(normalisePeerAddress(successorAt) ?? ''))
+  )
+    return true;
+  return others.some(({ addresses }) => addresses.some((address) => known.includes(address)));
+}
+
+function reachesLeader(
+  { connected, last_connected_at, behind_nat, addresses: [address = ''] }: KnownPeer,
+  { wasDialled }: FleetEvidence,
+  hub: KnownPeer,
+): boolean {
+  if (connected) return true;
+  // A machine that was set up in the leader's own network may have been shipped to its site since.
+  if (isInPublic(hub) && isPrivateAddress(address)) return false;
+  return last_connected_at !== null && (wasDialled || behind_nat !== true);
+}
+
+function knowsHub(
+  { listedBy }: FleetEvidence,
+  { seq, state, since, heard_at }: KnownMember,
+  hub: KnownPeer,
+): boolean {
+  const isListedBy = (version: number) => version > 0 && isListed(listedBy(version) ?? [], hub.fingerprint);
+  if (seq === null || !isListedBy(seq)) return false;
+  if (running.includes(state) || isListedBy(seq - 1)) return true;
+  // The member's last version invited the hub, which may have joined only after the member went off.
+  const ranUntil = state === 'off' ? since : heard_at;
+  return (
+    ranUntil !== null &&
+    hub.last_connected_at !== null &&
+    Date.parse(hub.last_connected_at) < Date.parse(ranUntil)
+  );
+}

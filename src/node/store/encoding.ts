@@ -1,0 +1,155 @@
+/** How ids, keys, signatures and payloads are laid out in columns, and back. */
+import { hash } from 'node:crypto';
+import { brotliDecompressSync } from 'node:zlib';
+import { orElse } from '../../support/files/index.ts';
+import {
+  assert,
+  highestLimits,
+  isHex,
+  isObject,
+  isUuid,
+  parseStrictJson,
+  payloadBytesMax,
+  payloadHash,
+} from '../protocol/index.ts';
+import type { JsonObject, SignedPayload } from '../protocol/types.ts';
+import { brotliPieces } from './brotli-pieces.ts';
+import { StoreError } from './store-error.ts';
+
+/** How the bytes of a payload in force, or of history, lie in their column. */
+export interface PayloadCells {
+  put(canonical: Uint8Array): { readonly cell: Uint8Array; readonly hash: string };
+  /** `parsed` spares parsing them, where somebody has. */
+  get(cell: Uint8Array): {
+    readonly canonical: Uint8Array;
+    readonly hash: string;
+    readonly parsed?: JsonObject;
+  };
+  /** A condition on the column `payload`. A cell that fails it has no trial. */
+  readonly mayHaveTrialSql: string;
+}
+
+/** Canonical JSON escapes the quotes inside a value, so these bytes can only end a key. A leading quote would make the search four times slower. */
+const trialMark = 'trial":';
+
+export function hasTrialMark({ buffer, byteOffset, length }: Uint8Array): boolean {
+  return Buffer.from(buffer, byteOffset, length).includes(trialMark);
+}
+
+// g[impl store.compressed]
+/**
+ * The cells of every real database. A version is written twice to the log and once more to the file, and each write wears an SD card, so a
+ * payload above the default size is compressed. Unlike a delta, such a cell stays readable when another row is damaged.
+ */
+export const plainCells: PayloadCells = {
+  put: (canonical) => ({
+    cell: canonical.length > payloadBytesMax ? compressed(canonical) : canonical,
+    hash: nativePayloadHash(canonical),
+  }),
+  get: (cell) => {
+    const canonical = cell[0] === brotliMark ? decompressed(cell) : cell;
+    return {
+      canonical,
+      // A search through the history needs only the bytes.
+      get hash() {
+        return nativePayloadHash(canonical);
+      },
+    };
+  },
+  // A plain cell begins with a brace. A Brotli stream with a window of 23 bits begins with a byte that ends in `D` (RFC 7932, 9.1).
+  mayHaveTrialSql: `CASE WHEN substr(payload, 1, 1) = x'7b' THEN instr(payload, CAST('${trialMark}' AS BLOB))
+    ELSE hex(substr(payload, 1, 2)) NOT LIKE '01_D' END`,
+};
+
+/** The first byte of a compressed cell. JSON never begins with it. */
+const brotliMark = 1;
+
+function compressed(canonical: Uint8Array): Uint8Array {
+  // Both windows are larger than a piece, so the choice is free to mark a version without a trial.
+  const stream = brotliPieces(canonical, hasTrialMark(canonical) ? 22 : 23);
+  return Buffer.concat([Uint8Array.of(brotliMark), ...stream]);
+}
+
+/** A damaged cell is returned as it is. Its reader then finds the signature invalid, as with any other damage. */
+function decompressed(cell: Uint8Array): Uint8Array {
+  return orElse(
+    () => brotliDecompressSync(cell.subarray(1), { maxOutputLength: highestLimits.payloadBytesMax }),
+    cell,
+  );
+}
+
+/** Columns that hold a payload that was received and not, or no longer, current. */
+export interface SignedColumns {
+  readonly payload: Uint8Array;
+  readonly signature: Uint8Array;
+  readonly leader_key: Uint8Array;
+}
+
+export function uuidToBytes(uuid: string): Uint8Array {
+  assert(isUuid(uuid), `not a lowercase hyphenated UUID: ${uuid}`);
+  return Buffer.from(uuid.replaceAll('-', ''), 'hex');
+}
+
+export function bytesToUuid(bytes: Uint8Array): string {
+  const hex = bytesToHex(bytes);
+  return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
+}
+
+/** `length` in bytes. */
+export function hexToBytes(hex: string, length: number): Uint8Array {
+  assert(isHex(hex, length), `not ${length} bytes in lowercase hex: ${hex}`);
+  return Buffer.from(hex, 'hex');
+}
+
+export function bytesToHex(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex');
+}
+
+/** The payload hash, by the platform's SHA-256. */
+export function nativePayloadHash(canonical: Uint8Array): string {
+  return payloadHash(canonical, (bytes) => hash('sha256', bytes));
+}
+
+/** The canonical bytes as JSON. It was read strictly before it was stored, so damage is the only way this fails. */
+export function parsePayload(canonical: Uint8Array, path: string): JsonObject {
+  return parseJson<JsonObject>(
+    Buffer.from(canonical.buffer, canonical.byteOffset, canonical.length).toString('utf8'),
+    path,
+  );
+}
+
+export function parseJson<Shape>(text: string, path: string): Shape {
+  try {
+    return JSON.parse(text) as Shape;
+  } catch (cause) {
+    throw damagedRow(path, cause);
+  }
+}
+
+export function damagedRow(path: string, cause: unknown): StoreError {
+  return new StoreError(
+    'corrupt',
+    `a row of ${path} is damaged: stop the node and restore the file from a backup, or move it aside and join the grove again`,
+    { cause, details: { path } },
+  );
+}
+
+/** For parked payloads and proofs of a fork: the parsed payload as JSON. Their canonical form is made anew when they are verified. */
+export function signedToColumns(signed: SignedPayload): { [column in keyof SignedColumns]: Uint8Array } {
+  return {
+    payload: Buffer.from(JSON.stringify(signed.payload)),
+    signature: hexToBytes(signed.signature, 64),
+    leader_key: hexToBytes(signed.leader_key, 32),
+  };
+}
+
+/** Reads a stored payload as strictly as one from a peer, because a damaged disk may return anything. */
+export function columnsToSigned(columns: SignedColumns, path: string): SignedPayload {
+  const read = parseStrictJson(columns.payload, highestLimits);
+  if (!read.ok || !isObject(read.value)) throw damagedRow(path, read.ok ? undefined : read.reason);
+  return {
+    payload: read.value,
+    signature: bytesToHex(columns.signature),
+    leader_key: bytesToHex(columns.leader_key),
+  };
+}

@@ -1,0 +1,62 @@
+/** Puts a healed database in the place of the damaged one, and keeps the damaged one in `damaged/`. */
+import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { dropPageCache, replaceFileDurably, syncDirectory } from '../../../support/files/index.ts';
+import { databaseFiles, databaseName } from '../database-files.ts';
+
+const damagedDirectory = 'damaged';
+const healedName = `${databaseName}.healed`;
+
+/** Directories for damaged databases. When all are full the last is overwritten, because the oldest copy is the most complete. */
+const places = [damagedDirectory, join(damagedDirectory, '2'), join(damagedDirectory, '3')] as const;
+
+/** Paths of the databases that were set aside, oldest first. */
+export function damagedCopies(directory: string): readonly string[] {
+  return places.map((place) => join(directory, place, databaseName)).filter(existsSync);
+}
+
+/** Also deletes the new database that an interrupted healing left behind. */
+export function deleteDamagedCopies(directory: string): void {
+  rmSync(join(directory, damagedDirectory), { recursive: true, force: true });
+  deleteUnusedDatabase(directory);
+}
+
+/** Deletes the new database of a healing that did not install it. */
+export function deleteUnusedDatabase(directory: string): void {
+  rmSync(join(directory, healedName), { recursive: true, force: true });
+}
+
+// g[impl healing.set-aside]
+/**
+ * Writes `image` to a new file, and asks `isNeeded` with that file's name. If so, moves the damaged database aside and installs the new one.
+ * A crash at any point leaves the old database or none, and the next start decides again. Throws the errors of the file system.
+ */
+export function replaceDatabase(
+  directory: string,
+  image: Uint8Array,
+  isNeeded: (newName: string) => boolean,
+): boolean {
+  const healed = join(directory, healedName);
+  replaceFileDurably(healed, image, 0o600);
+  try {
+    dropPageCache([healed]);
+    if (!isNeeded(healedName)) return false;
+    setAside(directory);
+    renameSync(healed, join(directory, databaseName));
+    syncDirectory(directory);
+    return true;
+  } finally {
+    deleteUnusedDatabase(directory);
+  }
+}
+
+function setAside(directory: string): void {
+  const free = places.find((place) => !existsSync(join(directory, place, databaseName)));
+  const aside = join(directory, free ?? places[2]);
+  if (free === undefined) rmSync(aside, { recursive: true });
+  const names = databaseFiles.filter((name) => existsSync(join(directory, name)));
+  if (names.length > 0) mkdirSync(aside, { recursive: true, mode: 0o700 });
+  // Move the write-ahead log first: SQLite would replay it into the new database.
+  for (const name of names.toReversed()) renameSync(join(directory, name), join(aside, name));
+  syncDirectory(directory);
+}

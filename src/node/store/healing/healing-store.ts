@@ -1,0 +1,444 @@
+/**
+ * The store of a running node: a database that keeps its recovery file, watches its disk, and can be exchanged for a healed one.
+ *
+ * Many parts of a node hold the store, or one of its tables, for as long as they run. So they get functions that pass each call on to
+ * the database that is open now. That is also the one place that sees every failure: a failed read is repeated, a full disk is
+ * answered with the reserve, and damage is reported to the supervisor, which decides when the database is opened again.
+ */
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { dropPageCache } from '../../../support/files/index.ts';
+import type { Clock } from '../../ports/clock.ts';
+import { healingNote } from '../../ports/index.ts';
+import type { PayloadCommit } from '../../ports/store.ts';
+import type { StoreCare, StoreCondition, StoreNews } from '../../ports/store-care.ts';
+import { backOffMs, errorText, formatTimestamp } from '../../protocol/index.ts';
+import { findDamage } from '../copy-database.ts';
+import type { StoreLog } from '../log.ts';
+import type { NodeStore, StoreExtension } from '../node-store.ts';
+import {
+  isReadError,
+  mayBeDamage,
+  StoreError,
+  toStoreError,
+  withRereads,
+  wrapErrors,
+} from '../store-error.ts';
+import { needsOf } from '../write-needs.ts';
+import { deleteDamagedCopies } from './damaged-files.ts';
+import { DiskReserve, withRewoundLog } from './disk-reserve.ts';
+import { accessError, isDenied, readError } from './file-access.ts';
+import { hasOpenLoss, recoveries } from './heal.ts';
+import { causeOf, type Opened, type Opening, openOrHeal } from './open-or-heal.ts';
+import { type HostState, type RecoveryFile, recoveryFileNames } from './recovery-file.ts';
+import { RecoveryFileKeeper } from './recovery-file-keeper.ts';
+import { isHealable } from './recovery-state.ts';
+
+interface HealingStoreOptions<Tables extends object>
+  extends Pick<Opening, 'directory' | 'log' | 'verify' | 'isUsed'> {
+  readonly extension?: StoreExtension<Tables>;
+  readonly clock: Clock;
+  readonly warn: StoreLog;
+  /** As it was read from the directory. */
+  readonly recoveryFile: RecoveryFile | null;
+  /** The node joins a grove by itself, so it heals before it has joined too. */
+  readonly hasToken?: boolean;
+}
+
+/** All pages are read twice a day, so that damage is found within a day. */
+const checkEveryMs = 12 * 3_600_000;
+/** A failure that may come from damage leads to a check, but not more often than this. */
+const checkPauseMs = 10 * 60_000;
+const diskLookEveryMs = 5 * 60_000;
+const troubleLookEveryMs = 5_000;
+/** A database that cannot be read for this long has a bad block, and is healed. */
+const unreadableMsMax = 15_000;
+/** The pause between two openings doubles from here, because each ends all links. */
+const reopenPauseMsMin = 5_000;
+const reopenPauseMsMax = 3_600_000;
+
+export class HealingStore<Tables extends object = object> implements StoreCare {
+  /** Always the database that is open now. It is closed through `HealingStore.close`. */
+  readonly store: NodeStore & Tables;
+  readonly #options: HealingStoreOptions<Tables>;
+  readonly #diskReserve: DiskReserve;
+  readonly #keeper: RecoveryFileKeeper;
+  readonly #watchers = new Set<(news: StoreNews) => void>();
+  #opened: Opened;
+  /** The last reopening has failed, so no database is open. Every call throws this error until a reopening succeeds. */
+  #reopenError: StoreError | null = null;
+  #damage: string | null = null;
+  /** The damage is inside a row, where a check of the pages does not find it. */
+  #isRowDamaged = false;
+  #isUnchecked = false;
+  /** Since when the database is damaged or unreadable. */
+  #failingSinceMs: number | null = null;
+  #canRecoverLost = false;
+  /** The JSON of the condition that the watchers know. */
+  #announced = '';
+  #isCheckpointDue = false;
+  #isDiskFull = false;
+  #lacksInodes = false;
+  #checkedMs = Number.NEGATIVE_INFINITY;
+  #checkDueMs = 0;
+  #reopenedMs = Number.NEGATIVE_INFINITY;
+  #reopenPauseMs = 0;
+  #timer: unknown = null;
+  #filling: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  /** Throws a `StoreError`. */
+  constructor(options: HealingStoreOptions<Tables>) {
+    const { directory, clock, warn, recoveryFile: found, hasToken = false } = options;
+    this.#options = options;
+    this.#diskReserve = new DiskReserve(directory);
+    this.#keeper = new RecoveryFileKeeper(
+      {
+        ...{ directory, clock, warn, hasToken },
+        store: () => (this.#isOnDisk() ? this.#opened.store : null),
+        failed: (error) => this.#noteFailure(error),
+        written: () => {
+          this.#fillDiskReserve('write');
+          this.#tellChange();
+        },
+      },
+      found,
+    );
+    this.#opened = this.#open(null);
+    const passing = this.#passingOn<NodeStore & Tables>(() => this.#opened.store);
+    const { condition, watch, saveRecoveryFile, reopen } = this;
+    const committing = (commit: (version: PayloadCommit) => void) => (version: PayloadCommit) => {
+      const isRevoking = this.#revokes(version);
+      if (version.role !== 'leader') this.#makeRoomFor(version);
+      commit(version);
+      this.#diskReserve.capacityBytes = version.payload?.capacity?.bytes;
+      if (isRevoking) this.#checkpoint();
+      this.#keeper.noteVersion(version);
+    };
+    this.store = {
+      ...passing,
+      commitPayload: committing(passing.commitPayload),
+      commitPayloadUnflushed: committing(passing.commitPayloadUnflushed),
+      care: { condition, watch, saveRecoveryFile, reopen },
+    };
+    this.#makeRoom();
+    this.#look();
+  }
+
+  /** Begins to keep the recovery file. Resolves when it is on the disk, or could not be written. */
+  keepRecoveryFile(machine: () => HostState): Promise<void> {
+    return this.#keeper.begin(machine);
+  }
+
+  readonly condition = (): StoreCondition => {
+    const { unwritable, healed } = this.#opened;
+    const known = { unwritable: unwritable?.message ?? null, damage: this.#damage, healed };
+    if (unwritable !== null && isDenied(unwritable)) return { ...known, disk: null, access: 'denied' };
+    if (unwritable !== null && isReadError(unwritable)) return { ...known, disk: null, access: 'unreadable' };
+    // SQLite cannot tell a disk without inodes from a read-only one.
+    const isFull =
+      this.#lacksInodes || (unwritable === null ? this.#isDiskFull : unwritable.code === 'disk_full');
+    const disk = isFull ? 'full' : unwritable && 'read-only';
+    const unrecorded = disk === null && this.#damage === null ? this.#keeper.failure : null;
+    const isUnchecked = this.#damage !== null && this.#isUnchecked;
+    return {
+      ...known,
+      disk,
+      ...(unrecorded !== null && { unrecorded }),
+      ...(isUnchecked && { isUnchecked }),
+    };
+  };
+
+  readonly watch: StoreCare['watch'] = (tell) => {
+    this.#watchers.add(tell);
+    return () => this.#watchers.delete(tell);
+  };
+
+  readonly saveRecoveryFile: StoreCare['saveRecoveryFile'] = () => {
+    // An app asks before it writes its files.
+    this.#makeRoom();
+    return this.#keeper.saveRecoveryFile();
+  };
+
+  readonly reopen = (): void => {
+    const nowMs = this.#options.clock.monotonicMs();
+    const isAgain = nowMs - this.#reopenedMs < 2 * reopenPauseMsMax;
+    this.#reopenPauseMs = isAgain ? backOffMs(this.#reopenPauseMs, 1, reopenPauseMsMax) : reopenPauseMsMin;
+    this.#reopenedMs = nowMs;
+    const { store, lock } = this.#opened;
+    this.#guarded(() => store.close());
+    try {
+      this.#opened = this.#open(lock);
+    } catch (cause) {
+      this.#reopenError =
+        cause instanceof StoreError ? cause : new StoreError('io', errorText(cause), { cause });
+      throw cause;
+    }
+    this.#reopenError = null;
+    this.#damage = null;
+    this.#isRowDamaged = false;
+    this.#canRecoverLost = false;
+    void this.#keeper.repair();
+    this.#lookSoon();
+  };
+
+  /** Writes the recovery file, and closes the database. */
+  async close(): Promise<void> {
+    await this.#keeper.close();
+    this.#isClosed = true;
+    this.#options.clock.clearTimeout(this.#timer);
+    await this.#filling;
+    try {
+      this.#opened.store.close();
+      if (this.#isOnDisk()) await this.#keeper.markClosed();
+    } finally {
+      this.#opened.lock?.release();
+    }
+  }
+
+  #open(lock: Opened['lock']): Opened {
+    const { directory, clock, warn } = this.#options;
+    const at = formatTimestamp(clock.now());
+    const recoveryFile = this.#keeper.newest;
+    const opened = openOrHeal({
+      ...this.#options,
+      recoveryFile,
+      diskReserve: this.#diskReserve,
+      lock,
+      damage: this.#isRowDamaged ? this.#damage : null,
+      healsUnreadable: this.#damage === null && this.#hasFailedForLong(),
+      at,
+    });
+    const { store, healed, unwritable } = opened;
+    this.#diskReserve.capacityBytes = this.#guarded(() =>
+      withRereads(store.inForce),
+    )?.payload.capacity?.bytes;
+    if (healed !== null) warn('the database was made anew from its record', { detail: healed });
+    if (unwritable === null)
+      this.#guarded(() => {
+        for (const recover of recoveries(store, directory)) recover(at);
+      });
+    const nowMs = clock.monotonicMs();
+    this.#failingSinceMs = unwritable !== null && isReadError(unwritable) ? nowMs : null;
+    this.#checkDueMs = nowMs + (healed === null ? checkEveryMs : checkPauseMs);
+    return opened;
+  }
+
+  #hasFailedForLong(): boolean {
+    const sinceMs = this.#failingSinceMs;
+    return sinceMs !== null && this.#options.clock.monotonicMs() - sinceMs >= unreadableMsMax;
+  }
+
+  /** An object like the one that `current` gives, whose functions call those of the object that it gives at that time. */
+  #passingOn<Part extends object>(current: () => object): Part {
+    const member = (name: string) => Reflect.get(current(), name);
+    const entries = Object.entries(current()).map(([name, value]) => {
+      if (typeof value === 'function')
+        return [name, (...given: unknown[]) => this.#call(member(name), given)];
+      const isTable =
+        typeof value === 'object' && value !== null && name !== 'repaired' && name !== 'extension';
+      return [name, isTable ? this.#passingOn(() => member(name)) : value];
+    });
+    return Object.fromEntries(entries);
+  }
+
+  #call(method: (...given: unknown[]) => unknown, given: unknown[]): unknown {
+    if (this.#reopenError !== null) throw this.#reopenError;
+    const needs = needsOf(method);
+    const isDroppable = needs.includes('droppable');
+    // A leader stores reports and addresses all day, and its recovery file needs none of them.
+    const leads = this.#keeper.newest?.node.is === 'leader';
+    if (needs.includes('recovery-file') && !(leads && isDroppable)) this.#keeper.hurry();
+    else if (!leads) this.#keeper.touch();
+    const attempt = () => withRewoundLog(this.#opened.store.space, () => withRereads(() => method(...given)));
+    try {
+      if (isDroppable) this.#refuseWhenScarce();
+      const result = isDroppable ? attempt() : this.#diskReserve.withRoom(attempt);
+      if (needs.includes('checkpoint')) this.#checkpoint();
+      return result;
+    } catch (error) {
+      if (error instanceof StoreError) this.#noteFailure(error);
+      throw error;
+    }
+  }
+
+  #refuseWhenScarce(): void {
+    const { directory } = this.#options;
+    if (!this.#isDiskFull || !this.#keepsDiskReserve()) return;
+    if (wrapErrors(directory, () => this.#diskReserve.isScarce(this.#opened.store.space)))
+      throw new StoreError(
+        'disk_full',
+        `the last room in ${directory} is kept for versions and apps: free some space on its disk`,
+      );
+  }
+
+  /** Whether a leader's version, which is not stored yet, takes a right from a member or moves the lead. */
+  #revokes(version: PayloadCommit): boolean {
+    if (version.role !== 'leader') return this.#keeper.newest?.node.is === 'leader';
+    const { removedFingerprints, groupExposures = [], payload } = version;
+    return (
+      this.#keeper.changesPlace(version) ||
+      removedFingerprints.length + groupExposures.length > 0 ||
+      // Covers hand-overs too: they begin with a change of the standbys.
+      !isDeepStrictEqual(payload?.standby, this.store.inForce()?.payload.standby)
+    );
+  }
+
+  // g[impl healing.revocations]
+  /** A backup that reads the database makes it fail, so the next look repeats it. */
+  #checkpoint(): void {
+    this.#isCheckpointDue = true;
+    this.#guarded(() => {
+      this.#opened.store.space.checkpoint();
+      this.#isCheckpointDue = false;
+    });
+  }
+
+  #releasePages(): void {
+    const { space } = this.#opened.store;
+    this.#guarded(() => this.#diskReserve.hasRoom() || withRewoundLog(space, space.release));
+  }
+
+  #makeRoomFor(version: PayloadCommit): void {
+    this.#makeRoom();
+    if (this.#keepsDiskReserve())
+      this.#guarded(() => this.#diskReserve.makeRoomFor(this.#opened.store.space, version));
+  }
+
+  #makeRoom(): void {
+    if (this.#reopenError !== null) return;
+    if (this.#opened.unwritable !== null || this.#guarded(() => this.#diskReserve.hasRoom()) !== false)
+      return;
+    this.#releasePages();
+    this.#guarded(() => {
+      this.#diskReserve.giveUp();
+      if (!hasOpenLoss(this.#opened.store.note(healingNote))) deleteDamagedCopies(this.#options.directory);
+    });
+    this.#lookSoon();
+  }
+
+  // g[impl healing.found]
+  #noteFailure(error: StoreError): void {
+    if (error.code === 'busy' || this.#opened.unwritable !== null || this.#damage !== null) return;
+    if (mayBeDamage(error)) {
+      this.#damage = causeOf(error);
+      this.#isRowDamaged = error.details.reason === undefined;
+      this.#isUnchecked = !this.#isRowDamaged;
+      // Check again soon: a passing check clears the damage after a transient disk error.
+      if (!this.#isRowDamaged) this.#checkDueMs = this.#checkedMs + troubleLookEveryMs;
+    } else if (!this.#isDiskFull) {
+      // A damaged page can make SQLite blame the disk.
+      this.#checkDueMs = Math.min(this.#checkDueMs, this.#checkedMs + checkPauseMs);
+    }
+    this.#lookSoon();
+  }
+
+  /** The open database is the one on the disk, and stays so. */
+  #isOnDisk(): boolean {
+    return this.#reopenError === null && this.#opened.unwritable === null && !this.#awaitsHealing();
+  }
+
+  #awaitsHealing(): boolean {
+    return this.#damage !== null && isHealable(this.#keeper.newest?.node);
+  }
+
+  #lookSoon(): void {
+    const { clock } = this.#options;
+    clock.clearTimeout(this.#timer);
+    if (!this.#isClosed) this.#timer = clock.setTimeout(() => this.#look(), 0);
+  }
+
+  #look(): void {
+    if (this.#reopenError !== null) return;
+    const { clock } = this.#options;
+    const { unwritable, isExclusive = false } = this.#opened;
+    const nowMs = clock.monotonicMs();
+    if (nowMs >= this.#checkDueMs && unwritable === null && !isExclusive) this.#check(nowMs);
+    else if (this.#isCheckpointDue && !this.#isDiskFull && this.#damage === null) this.#checkpoint();
+    const wasFull = this.#isDiskFull;
+    this.#isDiskFull = this.#guarded(() => this.#diskReserve.isDiskFull()) === true;
+    if (this.#isDiskFull && this.#isOnDisk()) this.#releasePages();
+    if (wasFull && !this.#isDiskFull) void this.#keeper.repair();
+    this.#lacksInodes = this.#guarded(() => this.#diskReserve.lacksInodes()) === true;
+    this.#fillDiskReserve('look');
+    const isInTrouble =
+      this.#damage !== null || unwritable !== null || isExclusive || this.condition().disk !== null;
+    clock.clearTimeout(this.#timer);
+    this.#timer = clock.setTimeout(() => this.#look(), isInTrouble ? troubleLookEveryMs : diskLookEveryMs);
+    const mayReopen = nowMs >= this.#reopenedMs + this.#reopenPauseMs;
+    if (mayReopen && this.#guarded(() => this.#isWorthReopening())) this.#tell('reopen-due');
+    this.#tellChange();
+  }
+
+  #isWorthReopening(): boolean {
+    const { directory } = this.#options;
+    const { store, unwritable, isExclusive = false } = this.#opened;
+    if (this.#awaitsHealing()) return true;
+    if (!this.#diskReserve.hasRoom() || this.#lacksInodes) return false;
+    if (unwritable === null) return (isExclusive || this.#canRecoverLost) && !store.extension?.isBusy(store);
+    if (accessError(directory) !== null) return false;
+    return !isReadError(unwritable) || this.#hasFailedForLong() || readError(directory) === null;
+  }
+
+  #tellChange(): void {
+    const before = this.#announced;
+    this.#announced = JSON.stringify(this.condition());
+    if (this.#announced !== before) this.#tell('changed');
+  }
+
+  #tell(news: StoreNews): void {
+    for (const tell of [...this.#watchers]) tell(news);
+  }
+
+  // g[impl healing.daily]
+  #check(nowMs: number): void {
+    const { directory } = this.#options;
+    // The system's cache may have the only good copy of the log, and the check drops that cache.
+    if (this.#damage === null) this.#checkpoint();
+    const found = this.#guarded(() => findDamage(directory));
+    if (found !== undefined) this.#damage = found;
+    this.#isUnchecked = false;
+    this.#failingSinceMs = this.#damage === null ? null : (this.#failingSinceMs ?? nowMs);
+    this.#checkedMs = nowMs;
+    // A leader keeps running with damage, which may be a transient read error. The pause between checks doubles.
+    const failingMs = this.#failingSinceMs === null ? checkEveryMs : nowMs - this.#failingSinceMs;
+    this.#checkDueMs = nowMs + Math.min(checkEveryMs, failingMs + troubleLookEveryMs);
+    if (this.#damage === null) {
+      this.#isRowDamaged = false;
+      this.#canRecoverLost =
+        this.#guarded(() => [...recoveries(this.#opened.store, directory)].length > 0) === true;
+      this.#tell('checked');
+    }
+    dropPageCache(recoveryFileNames.map((name) => join(directory, name)));
+    // A failed write is repeated anyway, and its problem must not vanish meanwhile.
+    if (this.#keeper.failure === null) void this.#keeper.repair();
+  }
+
+  #keepsDiskReserve(): boolean {
+    return !this.#isClosed && this.#isOnDisk() && this.#keeper.newest?.node.is === 'member';
+  }
+
+  #fillDiskReserve(trigger: 'look' | 'write'): void {
+    if (!this.#keepsDiskReserve()) return;
+    this.#guarded(() => this.#diskReserve.preallocate(this.#opened.store.space, trigger));
+    this.#filling = this.#filling
+      .then(() => this.#diskReserve.fill())
+      .catch((error) => this.#complain(error));
+  }
+
+  /** Undefined when the disk fails. The node goes on, because its next write reports the failure to the leader. */
+  #guarded<Result>(step: () => Result): Result | undefined {
+    try {
+      return wrapErrors(this.#options.directory, step);
+    } catch (error) {
+      this.#complain(error);
+      return undefined;
+    }
+  }
+
+  #complain(thrown: unknown): void {
+    const error = toStoreError(thrown, this.#options.directory);
+    if (!(error instanceof StoreError)) throw error;
+    this.#options.warn('the data directory could not be looked after', { detail: error.message });
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * SQLite's write-ahead log as a file. SQLite takes no locks on it, so this process may open and close it.
+ *
+ * SQLite deletes the log when it closes, and a full disk would not give those blocks back. So a member's log has a second name,
+ * `reserve.wal`, under which the blocks outlive a stop. SQLite ignores whatever follows the last valid frame, and a whole log without a
+ * valid header. All functions throw the errors of the file system.
+ */
+import { constants, linkSync, lstatSync, rmSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isCode, readBytesUpTo, withOpenFile } from '../../../support/files/index.ts';
+import { logName } from '../database-files.ts';
+
+export const spareLogName = 'reserve.wal';
+
+const headerBytes = 32;
+/** From SQLite's file format. The last bit is the byte order of the checksums. */
+const magicNumbers = [0x377f_0682, 0x377f_0683];
+
+const { O_WRONLY, O_APPEND, O_DSYNC, O_NOFOLLOW } = constants;
+
+/** Null without a log. */
+export function logBytes(directory: string): number | null {
+  return entryAt(join(directory, logName))?.size ?? null;
+}
+
+// g[impl healing.preallocated]
+/** Gives the log of the open database its second name, and at least this size. Synchronous, so that no transaction appends meanwhile. */
+export function preallocateLog(directory: string, bytes: number): void {
+  const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
+  const log = entryAt(path);
+  if (log === undefined) return;
+  if (log.size < bytes) writeZeros(path, O_APPEND, bytes - log.size);
+  if (entryAt(spare)?.ino === log.ino) return;
+  rmSync(spare, { force: true });
+  linkSync(path, spare);
+}
+
+/** Reuses the spare log's blocks as the write-ahead log, if that is missing. Call it before the database is opened. */
+export function reuseLog(directory: string, isDiskFull: boolean): void {
+  const [path, spare] = [join(directory, logName), join(directory, spareLogName)];
+  const found = entryAt(spare);
+  // A spare with a second hard link is still the log of this database, or of a database that was moved aside.
+  if (!found?.isFile() || found.nlink > 1 || found.uid !== process.geteuid?.()) return;
+  // A program that has tried to read the database on the full disk has left an empty log.
+  if (isDiskFull && logBytes(directory) === 0) rmSync(path);
+  if (logBytes(directory) !== null) return;
+  // Zero the header, so that SQLite never replays the old frames.
+  writeZeros(spare, O_DSYNC, headerBytes);
+  linkSync(spare, path);
+}
+
+/** Whether the log's header is invalid. SQLite would silently drop all commits of such a log. */
+export function isLogHeaderLost(directory: string): boolean {
+  return (logBytes(directory) ?? 0) > headerBytes && !hasLogHeader(directory);
+}
+
+/** Whether there is a log in which SQLite would look for commits. */
+export function hasLogHeader(directory: string): boolean {
+  if ((logBytes(directory) ?? 0) <= headerBytes) return false;
+  const header = Buffer.from(readBytesUpTo(join(directory, logName), headerBytes));
+  return magicNumbers.includes(header.readUInt32BE());
+}
+
+/** Flushes the commits in the log, on another thread. */
+export async function flushLog(directory: string): Promise<void> {
+  const file = await open(join(directory, logName), 'r+').catch((error: unknown) => {
+    // SQLite has flushed everything before it removed its log.
+    if (isCode(error, 'ENOENT')) return null;
+    throw error;
+  });
+  await file?.datasync().finally(() => file.close());
+}
+
+function writeZeros(path: string, flags: number, bytes: number): void {
+  withOpenFile(path, O_WRONLY | O_NOFOLLOW | flags, (file) => writeFileSync(file, Buffer.alloc(bytes)));
+}
+
+function entryAt(path: string) {
+  return lstatSync(path, { throwIfNoEntry: false });
+}

@@ -1,0 +1,34 @@
+/** Opens a database with better-sqlite3, which loads its binary at the first opening, and says what to do when that fails. */
+import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, join } from 'node:path';
+import SqliteDatabase from 'better-sqlite3';
+import { isCode } from '../../support/files/index.ts';
+
+// g[impl store.errors]
+/** A binary that does not load is no `StoreError`: the disk and the data are sound, and must not be healed. */
+export function openSqlite(
+  content: string | Buffer,
+  options: SqliteDatabase.Options,
+): SqliteDatabase.Database {
+  try {
+    return new SqliteDatabase(content, options);
+  } catch (cause) {
+    if (isCode(cause, 'MODULE_NOT_FOUND'))
+      throw new Error(`the binary of better-sqlite3 is missing: ${cure()}`, { cause });
+    if (isCode(cause, 'ERR_DLOPEN_FAILED'))
+      throw new Error(
+        `the binary of better-sqlite3 does not load in Node.js ${process.versions.node} on this system: ${cure()}`,
+        { cause },
+      );
+    throw cause;
+  }
+}
+
+/** The package brings binaries for the usual systems, and prefers one that was compiled here. */
+function cure(): string {
+  const directory = dirname(createRequire(import.meta.url).resolve('better-sqlite3/package.json'));
+  // The Debian package and the archive carry neither SQLite's sources nor npm.
+  if (!existsSync(join(directory, 'deps'))) return "install Grove's package or archive again";
+  return `build it with \`cd '${directory.replaceAll("'", "'\\''")}' && npm run build-release\``;
+}

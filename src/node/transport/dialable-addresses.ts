@@ -1,0 +1,106 @@
+/** Finds the addresses at which other nodes can reach this machine. */
+import { ownInterfaces, readBytesUpTo } from '../../support/files/index.ts';
+import {
+  formatAddress,
+  isError,
+  normalisePeerAddress,
+  parseAddress,
+  parseNamedAddress,
+} from '../protocol/index.ts';
+
+/** More addresses than this help nobody. */
+const dialableAddressesMax = 16;
+
+/** Some 400 routes. A router may have a million, and then needs `--advertise`. */
+const routeTableBytesMax = 65_536;
+/** `IFA_F_TEMPORARY` of Linux. */
+const temporaryFlag = 0x01;
+/** The interfaces that Docker, Podman, libvirt, LXC and Kubernetes make for their guests. */
+const guestInterface = /^(?:docker|br-[0-9a-f]{12}|podman|virbr|lx[cd]br|incusbr|cni|flannel|veth)/;
+
+// t[impl listen.dialable]
+/**
+ * Advertised names first, then advertised addresses, then the bound ones; a wildcard stands for the machine's own
+ * addresses. No duplicates.
+ */
+export function dialableAddresses(
+  listening: readonly string[],
+  advertised: readonly string[] = [],
+): readonly string[] {
+  const addresses = new Set<string>();
+  const isName = (text: string) => parseNamedAddress(text) !== null;
+  for (const text of [...advertised.filter(isName), ...advertised]) {
+    const address = normalisePeerAddress(text);
+    if (address !== null) addresses.add(address);
+  }
+  for (const text of listening) {
+    const address = parseAddress(text);
+    if (address === null) continue;
+    if (address.kind !== 'unspecified') addresses.add(text);
+    else for (const own of ownAddresses(address.family, address.port)) addresses.add(own);
+  }
+  return [...addresses].slice(0, dialableAddressesMax);
+}
+
+/** The machine's addresses that a wildcard socket of this family serves; `::` serves IPv4 as well. */
+function ownAddresses(family: 4 | 6, port: number): readonly string[] {
+  const found: string[] = [];
+  const hidden = temporaryAddresses();
+  for (const entry of uplinksFirst()) {
+    if (entry.internal || (family === 4 && entry.family !== 'IPv4')) continue;
+    const text = formatAddress({ family: entry.family === 'IPv4' ? 4 : 6, ip: entry.address, port });
+    const address = parseAddress(text);
+    if (address?.kind === 'unicast' && !hidden.includes(address.ip)) found.push(formatAddress(address));
+  }
+  return found;
+}
+
+/**
+ * IPv6 privacy addresses end within days, and the system lists them first, so a member that was off would remember no other.
+ * The list is empty on a machine without a lasting IPv6 address.
+ */
+function temporaryAddresses(): readonly string[] {
+  // Address, interface, length of the prefix, the global scope, flags.
+  const rows = [...routeTable('if_inet6').matchAll(/^(\w{32}) \w+ \w+ 00 (\w+) /gm)];
+  const temporary = rows.filter(([, , flags = '']) => Number.parseInt(flags, 16) & temporaryFlag);
+  if (temporary.length === rows.length) return [];
+  return temporary.flatMap(
+    ([, hex = '']) => parseAddress(`[${hex.replace(/.{4}(?!$)/g, '$&:')}]:1`)?.ip ?? [],
+  );
+}
+
+/**
+ * Sorts interfaces with a default route first: peers get only the first few addresses, and the system lists interfaces in order of
+ * creation.
+ */
+function uplinksFirst() {
+  const uplinks = defaultRouteInterfaces();
+  const rank = (name: string) => {
+    // `eth0:1` is a further address of `eth0`.
+    const index = uplinks.indexOf(name.replace(/:.*/, ''));
+    return index === -1 ? uplinks.length + Number(guestInterface.test(name)) : index;
+  };
+  return Object.entries(ownInterfaces())
+    .sort(([left], [right]) => rank(left) - rank(right))
+    .flatMap(([, entries]) => entries ?? []);
+}
+
+/** IPv4 before IPv6. Linux lists the routes to one destination by their metric. */
+function defaultRouteInterfaces(): readonly string[] {
+  return [
+    // Interface, destination, five other columns, mask.
+    ...routeTable('route').matchAll(/^(\S+)\t0{8}(?:\t\S+){5}\t0{8}\t/gm),
+    // Destination, length of the prefix, other columns, interface.
+    ...routeTable('ipv6_route').matchAll(/^0{32} 00 .* (\S+)$/gm),
+  ].map(([, name = '']) => name);
+}
+
+/** Empty on another system than Linux, without IPv6, or in a sandbox. */
+function routeTable(name: string): string {
+  try {
+    return new TextDecoder().decode(readBytesUpTo(`/proc/net/${name}`, routeTableBytesMax));
+  } catch (error) {
+    if (isError(error) && 'syscall' in error) return '';
+    throw error;
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * The links of gossip: each is a connection with one client-initiated bidirectional stream and one JSON object a
+ * line. The messages are defined in `src/node/protocol`.
+ */
+import type { Link, LinkTransport, TrustVerdict } from '../ports/transport.ts';
+import { closeCodes } from '../protocol/index.ts';
+import { dialableAddresses } from './dialable-addresses.ts';
+import { GroveLink, type LinkRenewal, type LinkSettings } from './grove-link.ts';
+import { askIntroduction, serveIntroductions } from './introductions.ts';
+import { transportLimits } from './limits.ts';
+import { learnFingerprint } from './probe.ts';
+import { systemTimers, type TransportTimers } from './timers.ts';
+import type { Connection, Endpoint, Stream } from './types.ts';
+
+export const groveAlpn = 'bes.grove/1';
+
+export interface GroveLinksOptions {
+  /** Addresses others can dial that this machine cannot know of, best first. */
+  readonly advertise?: readonly string[];
+  /** Inbound connections at once. */
+  readonly connectionsMax?: number;
+  /** In place of `connectionsMax`: asked for each inbound connection of a trusted peer. */
+  readonly connectionsMaxFor?: (fingerprint: string) => number;
+  /** An inbound connection must open its stream this long after the handshake. */
+  readonly firstStreamMs?: number;
+  /** Time for the peer to close its side after our last line. */
+  readonly closeGraceMs?: number;
+  /** A link ends when an unfinished line gets no byte for this long. Default: the idle time-out, for which a line may be down. */
+  readonly stallMs?: number;
+  readonly renewal?: LinkRenewal;
+  readonly timers?: TransportTimers;
+}
+
+export interface GroveLinks extends LinkTransport {
+  /** Links that are open, on both sides. */
+  linkCount(): number;
+  /** Takes the protocol off the endpoint. Open links stay until they or the endpoint close. */
+  unregister(): void;
+}
+
+const connectionsMaxDefault = 256;
+const firstStreamMsDefault = 5_000;
+const closeGraceMsDefault = 1_000;
+/** The streams for lines and for files, and room to notice a third. */
+const streamsPerConnectionMax = 3;
+
+// t[impl link.renewal]
+/** A connection is replaced before a peer that completed a handshake can wear it out. */
+const linkRenewalDefault: LinkRenewal = { ageMsMax: 24 * 60 * 60_000, bytesMax: 64 * 1_048_576 };
+
+export function createGroveLinks(endpoint: Endpoint, options: GroveLinksOptions = {}): GroveLinks {
+  const { timers = systemTimers, firstStreamMs = firstStreamMsDefault } = options;
+  const settings: LinkSettings = {
+    timers,
+    closeGraceMs: options.closeGraceMs ?? closeGraceMsDefault,
+    stallMs: options.stallMs ?? transportLimits.idleTimeoutMs,
+    renewal: options.renewal ?? linkRenewalDefault,
+  };
+  const links = new Set<GroveLink>();
+  let judge: (fingerprint: string, address?: string) => TrustVerdict = () => ({
+    code: closeCodes.unauthorised,
+    reason: 'not a member',
+  });
+  let listener: ((link: Link) => void) | null = null;
+
+  function makeLink(connection: Connection, stream: Stream): GroveLink {
+    const link: GroveLink = new GroveLink(connection, stream, settings, () => links.delete(link));
+    links.add(link);
+    return link;
+  }
+
+  function openStream(connection: Connection): GroveLink | null {
+    const stream = connection.openStream('bidirectional');
+    if (stream === null) {
+      connection.close(closeCodes.protocolError, 'no stream is allowed');
+      return null;
+    }
+    const link = makeLink(connection, stream);
+    connection.onStream((extra) => link.extraStream(extra));
+    return link;
+  }
+
+  // t[impl link.inbound]
+  /** An inbound link is there when its stream is: the client's first line opens it. */
+  function awaitStream(connection: Connection, found: (link: GroveLink) => void): void {
+    const timer = timers.setTimeout(() => {
+      connection.close(closeCodes.protocolError, 'no stream was opened in time');
+    }, firstStreamMs);
+    connection.onClosed(() => timers.clearTimeout(timer));
+    let link: GroveLink | null = null;
+    connection.onStream((stream) => {
+      timers.clearTimeout(timer);
+      if (link !== null) return link.extraStream(stream);
+      if (stream.kind === 'bidirectional') {
+        link = makeLink(connection, stream);
+        found(link);
+        return;
+      }
+      stream.reset(closeCodes.protocolError);
+      connection.close(closeCodes.protocolError, 'a bidirectional stream was expected');
+    });
+  }
+
+  const registration = endpoint.register({
+    alpn: groveAlpn,
+    trust: (fingerprint, address) => judge(fingerprint, address),
+    connectionsMax: options.connectionsMax ?? connectionsMaxDefault,
+    connectionsMaxFor: options.connectionsMaxFor,
+    streamsPerConnectionMax,
+    accept: (connection) =>
+      awaitStream(connection, (link) => {
+        if (listener === null) link.close(closeCodes.busy, 'not listening');
+        else listener(link);
+      }),
+  });
+
+  return {
+    addresses: () => dialableAddresses(endpoint.listening, options.advertise),
+    listen: (accept) => {
+      listener = accept;
+      return () => {
+        if (listener === accept) listener = null;
+      };
+    },
+    dial: ({ address, fingerprint }, handler) =>
+      endpoint.dial(
+        { alpn: groveAlpn, address, fingerprint },
+        {
+          connected: (connection) => {
+            const link = openStream(connection);
+            if (link !== null) handler.connected(link);
+            else handler.failed({ kind: 'refused', code: null, detail: `${address} allows no stream` });
+          },
+          failed: (failure) => handler.failed(failure),
+        },
+      ),
+    probe: ({ address, fingerprint }, done) => {
+      learnFingerprint(address, groveAlpn, undefined, endpoint.proxy).then(
+        (found) => done(found.ok && found.value === fingerprint),
+        // No socket could be opened, so no new connection can be made.
+        () => done(false),
+      );
+    },
+    askIntroduction: (address, done, provenCapacity) =>
+      askIntroduction(endpoint, timers, address, done, provenCapacity),
+    offerIntroductions: (lineFor, roster) =>
+      serveIntroductions(endpoint, timers, { trust: (fingerprint) => judge(fingerprint), lineFor, roster }),
+    // t[impl link.trust]
+    setTrust: (next) => {
+      judge = next;
+      // Closes links at once that are closing and no longer trusted, with their original reason.
+      for (const link of links) if (judge(link.fingerprint) !== null) link.settle();
+      registration.recheck();
+    },
+    linkCount: () => links.size,
+    unregister: () => registration.unregister(),
+  };
+}

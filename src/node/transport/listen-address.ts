@@ -1,0 +1,92 @@
+/**
+ * The addresses an endpoint listens on, the same for every carrier, and which of them a dial leaves from: a peer should
+ * see an address that it can dial.
+ */
+
+import { errorCode } from '../../support/files/index.ts';
+import { type Address, formatAddress, parseAddress } from '../protocol/index.ts';
+
+const mappedPrefix = '::ffff:';
+
+export interface ListenAddress {
+  readonly address: Address;
+  /** `ip:port` or `[ip]:port` with the real port. */
+  readonly text: string;
+  /** True for an IPv6 socket that carries IPv4 too. */
+  readonly dualStack: boolean;
+}
+
+/** The address cannot be bound. `message` names the address and the operator's next step. */
+export class ListenError extends Error {
+  override readonly name = 'ListenError';
+}
+
+// t[impl listen.addresses]
+/** What was asked for; port 0 stands for a free one. Throws `ListenError`. */
+export function parseListenAddress(text: string): ListenAddress {
+  const address = parseAddress(text, 0);
+  if (address !== null) return listenAddress(address, address.port);
+  throw new ListenError(`cannot listen on ${text}: write it as 192.0.2.7:7891 or [2001:db8::7]:7891`);
+}
+
+/** The same address with the port the system gave. */
+export function listenAddress(wanted: Address, port: number): ListenAddress {
+  const address: Address = { ...wanted, port };
+  const dualStack = address.family === 6 && address.ip === '::';
+  return { address, text: formatAddress(address), dualStack };
+}
+
+export function listenError({ text }: ListenAddress, cause: Error): ListenError {
+  return new ListenError(`cannot listen on ${text}: ${bindHint(cause)}`, { cause });
+}
+
+/** Whether another program has the port. */
+export function isPortTaken(error: unknown): boolean {
+  return error instanceof ListenError && errorCode(error.cause) === 'EADDRINUSE';
+}
+
+function bindHint(error: Error): string {
+  const code = errorCode(error);
+  if (code === 'EADDRINUSE') return 'another program uses this port; stop it or choose another port';
+  if (code === 'EADDRNOTAVAIL') return 'this machine has no such address';
+  if (code === 'EACCES') return 'not allowed; choose a port above 1023';
+  return error.message;
+}
+
+// t[impl listen.mapped]
+/** What a socket reports as a peer's host, as the IP literal people know: mapped IPv4 as IPv4, no zone. */
+export function hostOfSocketHost(socketHost: string): string {
+  if (socketHost.startsWith(mappedPrefix)) return socketHost.slice(mappedPrefix.length);
+  const zone = socketHost.indexOf('%');
+  return zone === -1 ? socketHost : socketHost.slice(0, zone);
+}
+
+/** How a peer's host has to be written for a socket. */
+export function socketHostOf(host: string, { dualStack }: ListenAddress): string {
+  return dualStack && !host.includes(':') ? mappedPrefix + host : host;
+}
+
+// t[impl dial.socket]
+/** Which of the listen addresses a dial to `target` leaves from, or why none can. */
+export function chooseSource<Source extends ListenAddress>(
+  sources: readonly Source[],
+  target: Address,
+): { readonly source: Source } | { readonly detail: string } {
+  const fitting = sources.filter(
+    (source) => source.address.family === target.family || (source.dualStack && target.family === 4),
+  );
+  if (fitting.length === 0) {
+    const detail = `no IPv${target.family} listen address to dial from: listen on [::]:PORT instead, it serves both`;
+    return { detail };
+  }
+  const source = fitting.reduce((best, candidate) =>
+    rank(candidate, target) > rank(best, target) ? candidate : best,
+  );
+  return { source };
+}
+
+/** A wildcard reaches everything; otherwise loopback reaches loopback, and other addresses reach others. */
+function rank({ address }: ListenAddress, target: Address): number {
+  if (address.kind === 'unspecified') return address.family === target.family ? 3 : 2;
+  return (address.kind === 'loopback') === (target.kind === 'loopback') ? 4 : 1;
+}

@@ -1,0 +1,173 @@
+/**
+ * Lines that travel deflated. Most lines repeat much of those before them: the grove's id, fingerprints, hashes and field names. So a short
+ * line is deflated against the history of its link, which is the end of the short packed lines that went before it in this direction.
+ *
+ * What must always hold: both ends have the same history. The stream delivers each byte once and in order, a line that was packed is written
+ * or the link ends, and a new link begins with empty histories. No coder outlives a line, because a hub has a thousand links.
+ *
+ * A packed line has a head of three bytes: five set bits, with which no UTF-8 begins, and the length of the body.
+ */
+import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
+import { orElse } from '../../support/files/index.ts';
+import { assert, type LineSplitter, peekType, runLineBytesMax } from '../protocol/index.ts';
+import { ByteQueue } from './byte-queue.ts';
+
+const headBytes = 3;
+const headMark = 0xf8_00_00;
+const newline = 0x0a;
+const historyBytesMax = 4_096;
+/** The size limit for a line with its newline, and for a packed body. */
+const packedBytesMax = runLineBytesMax + 1;
+/** The highest allowed compression ratio. It bounds the work that a peer can cause with a decompression bomb. */
+const ratioMax = 16;
+const windowBits = 13;
+/** Small tables make a coder cheap to set up. */
+const shortCoder = { windowBits, memLevel: 5, chunkSize: 1_024 };
+/** A long line is base64 of sealed bytes, in which a search for repeats finds nothing. */
+const longCoder = { windowBits, strategy: constants.Z_HUFFMAN_ONLY };
+/** So many links get a version deflated against their own history. */
+const ownBodiesMax = 16;
+const sentVersions = new WeakMap<Uint8Array, { links: number; body?: Uint8Array }>();
+
+assert(packedBytesMax < 2 ** 24 - headMark, 'the length of a body fits beside the mark');
+
+/**
+ * The size of packed text can betray a secret to someone who chooses other text beside it. These types have secrets only sealed.
+ * A long version stays plain, because all links share its bytes.
+ */
+function isPacked(type: string | null, line: Uint8Array): boolean {
+  if (type === 'run') return line.length < packedBytesMax;
+  return line.length < historyBytesMax && (type === 'hello' || type === 'reports' || type === 'version');
+}
+
+// t[impl link.packed]
+export class LinePacker {
+  readonly #history = new History();
+
+  /** Null: send the line unpacked. A packed line must be sent before any other, because it is already part of the history. */
+  pack(line: Uint8Array): Uint8Array | null {
+    const type = peekType(line);
+    if (!isPacked(type, line)) return null;
+    const text = Buffer.concat([line, Uint8Array.of(newline)]);
+    const body = type === 'version' ? this.#deflateVersion(line, text) : this.#deflate(text);
+    if (body.length >= text.length) return null;
+    this.#history.add(text);
+    // Zeros fill up a body that is too short for its line.
+    const bodyBytes = Math.max(body.length, Math.ceil(text.length / ratioMax));
+    const packed = Buffer.concat([new Uint8Array(headBytes), body], headBytes + bodyBytes);
+    packed.writeUIntBE(headMark + bodyBytes, 0, headBytes);
+    return packed;
+  }
+
+  #deflate(text: Uint8Array): Uint8Array {
+    const isLong = text.length > historyBytesMax;
+    return deflateRawSync(text, isLong ? longCoder : { ...shortCoder, dictionary: this.#history.bytes });
+  }
+
+  /** A hub sends one version over all its links in one turn. Most of them share a body that refers to no history, and so fits each. */
+  #deflateVersion(line: Uint8Array, text: Uint8Array): Uint8Array {
+    const sent = sentVersions.getOrInsertComputed(line, () => ({ links: 0 }));
+    sent.links += 1;
+    if (sent.links <= ownBodiesMax) return this.#deflate(text);
+    sent.body ??= deflateRawSync(text, shortCoder);
+    return sent.body;
+  }
+}
+
+interface UnpackedLines {
+  readonly lines: readonly Uint8Array[];
+  /** Why the link must end. The lines before the fault are still returned. */
+  readonly refusal: string | null;
+}
+
+// t[impl link.packed] t[impl link.packed-bounds]
+/** Reads a stream of plain and packed lines. All text passes the splitter, so a packed line has the limits of a plain one too. */
+export class LineUnpacker {
+  readonly #splitter: LineSplitter;
+  readonly #history = new History();
+  /** The start of a packed line's head, or of its body. */
+  readonly #arrived = new ByteQueue();
+  /** Null until the head is whole. */
+  #bodyBytes: number | null = null;
+  #refusal: string | null = null;
+
+  constructor(splitter: LineSplitter) {
+    this.#splitter = splitter;
+  }
+
+  /** Bytes of the unfinished line, as they have arrived. */
+  get pendingBytes(): number {
+    return this.#splitter.pendingBytes + this.#arrived.length + (this.#bodyBytes === null ? 0 : headBytes);
+  }
+
+  get pendingBytesMax(): number {
+    return Math.max(this.#splitter.pendingBytesMax, headBytes + (this.#bodyBytes ?? 0));
+  }
+
+  /** After a refusal all further bytes are ignored. */
+  push(chunk: Uint8Array): UnpackedLines {
+    const lines: Uint8Array[] = [];
+    let rest = chunk;
+    while (rest.length > 0 && this.#refusal === null) {
+      const isPlain = this.#continuesPlain(rest);
+      const end = isPlain ? rest.indexOf(newline) + 1 : (this.#bodyBytes ?? headBytes) - this.#arrived.length;
+      const piece = rest.subarray(0, end || rest.length);
+      rest = rest.subarray(piece.length);
+      const text = isPlain ? piece : this.#unpack(piece);
+      if (text === null) continue;
+      const split = this.#splitter.push(text);
+      lines.push(...split.lines);
+      this.#refusal = split.refusal?.detail ?? null;
+    }
+    return { lines, refusal: this.#refusal };
+  }
+
+  #continuesPlain(bytes: Uint8Array): boolean {
+    return this.pendingBytes === 0 ? (bytes[0] ?? 0) < headMark >> 16 : this.#splitter.pendingBytes > 0;
+  }
+
+  /** Returns the text of the line that this piece completes. */
+  #unpack(piece: Uint8Array): Uint8Array | null {
+    this.#arrived.push(piece);
+    if (this.#arrived.length < (this.#bodyBytes ?? headBytes)) return null;
+    const bytes = this.#arrived.take();
+    if (this.#bodyBytes === null) {
+      this.#bodyBytes = Buffer.from(bytes).readUIntBE(0, headBytes) - headMark;
+      if (this.#bodyBytes === 0 || this.#bodyBytes > packedBytesMax)
+        this.#refusal = `a packed line has ${this.#bodyBytes} bytes, and may have 1 to ${packedBytesMax}`;
+      return null;
+    }
+    this.#bodyBytes = null;
+    const text = inflated(bytes, this.#history.bytes);
+    if (text === null) this.#refusal = 'a packed line is damaged, or unpacks to more than it may';
+    else this.#history.add(text);
+    return text;
+  }
+}
+
+/** Null unless the body holds exactly one line within the bounds. */
+function inflated(body: Uint8Array, dictionary: Uint8Array): Uint8Array | null {
+  const maxOutputLength = Math.min(packedBytesMax, ratioMax * body.length);
+  const chunkSize = Math.max(shortCoder.chunkSize, 2 * body.length);
+  const text = orElse(
+    () => inflateRawSync(body, { windowBits, chunkSize, dictionary, maxOutputLength }),
+    null,
+  );
+  return text !== null && text.length > 0 && text.indexOf(newline) === text.length - 1 ? text : null;
+}
+
+/** It has a buffer of its own, because a slice of Node's pool would keep the whole pool alive. */
+class History {
+  readonly #buffer = new Uint8Array(historyBytesMax);
+  #length = 0;
+
+  get bytes(): Uint8Array {
+    return this.#buffer.subarray(historyBytesMax - this.#length);
+  }
+
+  add(text: Uint8Array): void {
+    if (text.length > historyBytesMax) return;
+    this.#buffer.copyWithin(0, text.length).set(text, historyBytesMax - text.length);
+    this.#length = Math.min(historyBytesMax, this.#length + text.length);
+  }
+}

@@ -1,0 +1,49 @@
+/** A TCP socket whose packets pass every path, in both directions. Node has no function for the size of segments. */
+import { closeSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { Socket } from 'node:net';
+import { orElse } from '../../../support/files/index.ts';
+
+/** Every IPv4 path carries packets of 576 bytes (RFC 791). The handshake tells the peer this size, which then keeps to it as well. */
+const segmentBytes = 536;
+
+/** Linux's numbers. */
+const families = { 4: 2, 6: 10 };
+const stream = 1;
+const closeOnExec = 0x80000;
+const levelTcp = 6;
+const optionSegmentMax = 2;
+
+/** Returns the descriptor of a new socket, or -1. */
+type OpenSocket = (family: 4 | 6) => number;
+
+let open: OpenSocket | null | undefined;
+
+// t[impl carrier.short-segments]
+/** A socket that is not connected yet. Null where the system makes none: a dial then uses a plain one, which reports any lasting error. */
+export function socketWithShortSegments(family: 4 | 6): Socket | null {
+  if (open === undefined) open = load();
+  const fd = open?.(family) ?? -1;
+  return fd < 0 ? null : new Socket({ fd });
+}
+
+function load(): OpenSocket | null {
+  if (process.platform !== 'linux') return null;
+  // The library may have no build for this platform.
+  return orElse(() => bind(createRequire(import.meta.url)('koffi') as typeof import('koffi')), null);
+}
+
+function bind(koffi: typeof import('koffi')): OpenSocket {
+  const library = koffi.load(null);
+  const socket = library.func('int socket(int family, int type, int protocol)');
+  const setOption = library.func(
+    'int setsockopt(int socket, int level, int name, const void *value, uint32_t size)',
+  );
+  const value = Int32Array.of(segmentBytes);
+  return (family) => {
+    const fd: number = socket(families[family], stream | closeOnExec, 0);
+    if (fd < 0 || setOption(fd, levelTcp, optionSegmentMax, value, value.byteLength) === 0) return fd;
+    closeSync(fd);
+    return -1;
+  };
+}

@@ -1,0 +1,330 @@
+/**
+ * The wire of a connection over TCP. TLS 1.3 verifies the keys, and frames carry the streams. Further frames replace
+ * what QUIC has built in: keep-alives, close codes and close reasons.
+ */
+
+import type { TLSSocket } from 'node:tls';
+import { errorCode } from '../../../support/files/index.ts';
+import type { LinkClosed } from '../../ports/transport.ts';
+import { closeCodes, formatHostPort } from '../../protocol/index.ts';
+import { keyOfHandshake } from '../certificate.ts';
+import { describeTransportError, encodeReason, printableReason, tlsAlertStart } from '../close-reasons.ts';
+import type { TransportLimits } from '../limits.ts';
+import type { TransportTimers } from '../timers.ts';
+import type { Wire, WireEvents, WirePeer } from '../wire.ts';
+import { FrameSplitter, frame, frameKinds } from './frames.ts';
+import { ProxyError } from './proxy-tunnel.ts';
+import { TcpStreams } from './tcp-streams.ts';
+
+interface TlsWireOptions {
+  readonly socket: TLSSocket;
+  /** The connection below TLS. */
+  readonly raw: { readonly bytesRead: number; readonly silence?: string | null };
+  readonly direction: 'inbound' | 'outbound';
+  /** An IP address, or a name that a proxy looked up. */
+  readonly host: string;
+  readonly port: number;
+  /** Dials only: where this node listens, for the peer to dial; 0 for nowhere. */
+  readonly ownPort?: number;
+  readonly limits: TransportLimits;
+  readonly timers: TransportTimers;
+  /** Dials only: no connection came about, by the system's error code. */
+  readonly unreachable?: (code: string, detail?: string) => void;
+  /** The connection has ended and its socket is closed. */
+  gone(): void;
+}
+
+/** Bytes handed to the socket that the system has not taken yet; streams wait beyond. */
+const socketBufferedBytesMax = 262_144;
+/** Frames without data, such as answers to `ask` and resets, that may wait for a peer. They cannot wait for room as data does. */
+const controlFramesMax = 4_096;
+/** TLS delivers nothing of a record before its end, and the one with the hello has to arrive within five seconds at the least rate. */
+const recordBytesMax = 2_048;
+const handshakeFailure = 40;
+
+export class TlsWire implements Wire {
+  readonly carrier = 'tcp';
+  readonly #options: TlsWireOptions;
+  readonly #socket: TLSSocket;
+  readonly streams: TcpStreams;
+  readonly #splitter = new FrameSplitter();
+  #port: number;
+  #events: WireEvents | null = null;
+  #peer: WirePeer | null = null;
+  #state: 'alive' | 'ending' | 'over' = 'alive';
+  #end: LinkClosed | null = null;
+  #out: Uint8Array[] = [];
+  #outBytes = 0;
+  /** Frames without data that were queued since the system had last taken everything. */
+  #controlFrames = 0;
+  #heardAt: number;
+  #wroteAt: number;
+  /** Bytes read below TLS when it last delivered data. */
+  #deliveredBytes = 0;
+  /** Deadline for sending the close message and receiving the peer's. At most the time-out of a handshake. */
+  #lingersUntil = 0;
+
+  constructor(options: TlsWireOptions) {
+    const { socket, direction, limits, timers } = options;
+    this.#options = options;
+    this.#socket = socket;
+    this.#port = options.port;
+    this.#heardAt = timers.monotonicMs();
+    this.#wroteAt = this.#heardAt;
+    this.streams = new TcpStreams({
+      direction,
+      limits,
+      write: (bytes) => this.#write(bytes),
+      room: () => socketBufferedBytesMax - this.#outBytes - socket.writableLength,
+    });
+  }
+
+  get address(): string {
+    return formatHostPort(this.#options.host, this.#port);
+  }
+
+  get heldBytes(): number {
+    return this.#options.raw.bytesRead - this.#deliveredBytes;
+  }
+
+  get silence(): string | null {
+    return this.#options.raw.silence ?? null;
+  }
+
+  start(events: WireEvents): void {
+    const socket = this.#socket;
+    this.#events = events;
+    socket.on('error', (error) => this.#failed(error));
+    socket.on('close', () => this.#brokeOff('the connection was closed without a reason'));
+    socket.on('drain', () => this.#events?.changed('now'));
+    socket.once(this.#options.direction === 'inbound' ? 'secure' : 'secureConnect', () => {
+      this.#peer = peerOf(socket);
+      this.#heard();
+    });
+    // The deadline of the handshake is set in the first round.
+    events.changed('now');
+  }
+
+  peer(): WirePeer | null {
+    return this.#state === 'alive' ? this.#peer : null;
+  }
+
+  // t[impl trust.before-bytes]
+  admitted(): void {
+    const { direction, ownPort = 0 } = this.#options;
+    // The port that the peer dialled from accepts no connections.
+    if (direction === 'inbound') this.#port = 0;
+    this.#socket.setMaxSendFragment(recordBytesMax);
+    if (ownPort > 0) this.#write(frame(frameKinds.port, 0, ownPort));
+    this.#socket.on('data', (bytes: Buffer) => this.#arrived(bytes));
+  }
+
+  tidy(): void {}
+
+  pump(): boolean {
+    if (this.#out.length === 0 || this.#peer === null || this.#state === 'over') return false;
+    const [first] = this.#out;
+    const bytes = this.#out.length === 1 && first !== undefined ? first : Buffer.concat(this.#out);
+    this.#out = [];
+    this.#outBytes = 0;
+    this.#wroteAt = this.#options.timers.monotonicMs();
+    this.#socket.write(bytes);
+    return false;
+  }
+
+  /** What follows cannot overtake it. */
+  isDelivered(): boolean {
+    return true;
+  }
+
+  close(code: number, reason: Uint8Array): void {
+    if (this.#state !== 'alive') return;
+    const { limits, timers } = this.#options;
+    if (this.#peer === null) {
+      // Before the end of the handshake no close message can be sent.
+      this.#state = 'over';
+      this.#socket.destroy();
+      return;
+    }
+    const body = Buffer.alloc(4 + reason.length);
+    body.writeUInt32BE(code, 0);
+    body.set(reason, 4);
+    this.#write(frame(frameKinds.close, 0, body));
+    this.pump();
+    this.#state = 'ending';
+    this.#lingersUntil = timers.monotonicMs() + limits.handshakeTimeoutMs;
+    // What the peer still sends is read and dropped: unread, it would make the system withdraw our last words.
+    this.#socket.resume();
+    this.#socket.end();
+  }
+
+  /** Resolves when the close message was sent. Without a close message it resolves immediately. */
+  flushed(): Promise<void> {
+    const socket = this.#socket;
+    if (this.#state !== 'ending' || socket.writableFinished || socket.destroyed) return Promise.resolve();
+    return new Promise((resolve) => {
+      socket.once('finish', resolve);
+      socket.once('close', () => resolve());
+    });
+  }
+
+  state(): 'alive' | 'ending' | 'over' {
+    return this.#state;
+  }
+
+  end(): LinkClosed {
+    return this.#end ?? { by: 'transport', code: null, reason: 'the connection is over' };
+  }
+
+  timeoutMs(): number | null {
+    const now = this.#options.timers.monotonicMs();
+    if (this.#state === 'ending') return this.#lingersUntil - now;
+    // The handshake has its own time-out.
+    if (this.#state === 'over' || this.#peer === null) return null;
+    return this.#heardAt + this.#options.limits.idleTimeoutMs - now;
+  }
+
+  // t[impl idle.timeout]
+  timeoutOver(): void {
+    this.#brokeOff('the peer was not heard from any more (idle time-out)');
+  }
+
+  // t[impl idle.keep-alive]
+  askForLife(): void {
+    this.#write(frame(frameKinds.ask, 0));
+  }
+
+  discard(): void {
+    this.#events = null;
+    this.#state = 'over';
+    this.#socket.destroy();
+    this.#options.gone();
+  }
+
+  // t[impl carrier.unread]
+  #write(bytes: Uint8Array): void {
+    if (this.#state !== 'alive') return;
+    if (this.#outBytes + this.#socket.writableLength === 0) this.#controlFrames = 0;
+    if (bytes[0] !== frameKinds.data) this.#controlFrames += 1;
+    this.#out.push(bytes);
+    this.#outBytes += bytes.length;
+    if (this.#controlFrames <= controlFramesMax) return;
+    // No close message: it would wait behind the frames that the peer does not read.
+    this.#end ??= { by: 'us', code: closeCodes.busy, reason: 'the peer does not read' };
+    this.#brokeOff('');
+  }
+
+  #heard(): void {
+    this.#deliveredBytes = this.#options.raw.bytesRead;
+    this.#heardAt = this.#options.timers.monotonicMs();
+    this.#events?.heard();
+    this.#events?.changed('now');
+  }
+
+  #arrived(bytes: Buffer): void {
+    if (this.#state !== 'alive') return;
+    let mistake: string | null = null;
+    const refusal = this.#splitter.push(bytes, {
+      data: (stream, piece, ends) => {
+        mistake ??= this.streams.data(stream, piece, ends);
+      },
+      frame: (kind, stream, body) => {
+        mistake ??= this.#frame(kind, stream, body);
+      },
+    });
+    mistake ??= refusal;
+    if (mistake !== null && this.#state === 'alive') {
+      const reason = encodeReason(mistake);
+      this.close(closeCodes.protocolError, reason);
+      this.#end = { by: 'us', code: closeCodes.protocolError, reason: printableReason(reason) };
+    }
+    this.#heard();
+    // t[impl idle.slow-reader]
+    // On a slow line the peer's request for a sign of life waits behind its data, for longer than its idle time-out.
+    const isMute = this.#heardAt - this.#wroteAt >= this.#options.limits.keepAliveMs;
+    if (isMute && this.#out.length === 0) this.#write(frame(frameKinds.alive, 0));
+  }
+
+  #frame(kind: number, stream: number, body: Buffer): string | null {
+    switch (kind) {
+      case frameKinds.reset:
+      case frameKinds.stop:
+      case frameKinds.streamWindow:
+      case frameKinds.window:
+        return this.streams.frame(kind, stream, body);
+      case frameKinds.ask:
+        this.#write(frame(frameKinds.alive, 0));
+        return null;
+      case frameKinds.port:
+        return this.#listensAt(body);
+      case frameKinds.close:
+        return this.#closedByPeer(body);
+      default:
+        // A sign of life, or a word of a later version.
+        return null;
+    }
+  }
+
+  /** A dial over TCP leaves from any port: the peer says at which one it can be dialled. */
+  #listensAt(body: Buffer): string | null {
+    const port = body.length < 4 ? 0 : body.readUInt32BE(0);
+    if (port === 0 || port > 65_535) return 'a port that is none';
+    if (this.#options.direction === 'inbound') this.#port = port;
+    return null;
+  }
+
+  // t[impl close.codes]
+  #closedByPeer(body: Buffer): string | null {
+    if (body.length < 4) return 'a frame without its number';
+    this.#end = { by: 'peer', code: body.readUInt32BE(0), reason: printableReason(body.subarray(4)) };
+    this.#state = 'over';
+    return null;
+  }
+
+  #failed(error: Error): void {
+    const code = errorCode(error);
+    const isTls = code.startsWith('ERR_SSL') || code.startsWith('ERR_TLS');
+    if (isTls) {
+      this.#end ??= tlsEnd(error, code);
+      this.#brokeOff('');
+    } else if (this.#peer === null && this.#options.unreachable !== undefined && this.#state === 'alive') {
+      this.#options.unreachable(code, error instanceof ProxyError ? error.message : undefined);
+    } else this.#brokeOff(`the connection broke off (${code})`);
+  }
+
+  #brokeOff(reason: string): void {
+    if (this.#state === 'over') return;
+    this.#end ??= { by: 'transport', code: null, reason };
+    this.#state = 'over';
+    this.#events?.changed('now');
+  }
+}
+
+// t[impl tls.no-resumption]
+/** Who the peer is, as TLS proved it. */
+function peerOf(socket: TLSSocket): WirePeer {
+  const alpn = socket.alpnProtocol || '';
+  if (alpn === '') return { alpn, key: { ok: false, reason: 'no protocol was named (ALPN)' } };
+  return { alpn, key: keyOfHandshake(socket.isSessionReused(), socket.getPeerX509Certificate()?.raw) };
+}
+
+/** TLS alerts for our own errors, so that both ends and both carriers report the same reason. */
+const ownAlerts: { readonly [code: string]: number } = {
+  ERR_SSL_NO_SUITABLE_SIGNATURE_ALGORITHM: handshakeFailure,
+  ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE: 116,
+  ERR_SSL_NO_APPLICATION_PROTOCOL: 120,
+};
+
+/** OpenSSL names the alert in its message when the peer sent one, and its own reason otherwise. */
+function tlsEnd(error: Error, code: string): LinkClosed {
+  const alert = /SSL alert number (\d+)/.exec(error.message)?.[1] ?? ownAlerts[code];
+  if (alert !== undefined) {
+    const number = tlsAlertStart + Number(alert);
+    return { by: 'transport', code: number, reason: describeTransportError(number) };
+  }
+  const reason = `the TLS handshake failed: ${code
+    .replace(/^ERR_(SSL|TLS)_/, '')
+    .toLowerCase()
+    .replaceAll('_', ' ')}`;
+  return { by: 'transport', code: tlsAlertStart + handshakeFailure, reason };
+}
