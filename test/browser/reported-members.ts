@@ -2,6 +2,7 @@
  * The reference fleet without its machines: a real leader whose members exist as keys. One of them is linked over the real transport, and
  * hands on a signed report of each for every version, as a hub does.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { startNode } from '../../src/daemon/index.ts';
 import { followedBy } from '../../src/deploy/apps/index.ts';
@@ -23,6 +24,7 @@ import { createEphemeralIdentity } from '../../src/node/transport/index.ts';
 import { sharedSettings, siteSettings } from '../../src/simulation/reference-fleet.ts';
 import { hostileEndpoint, openLink, signerOf } from '../processes/hostile-peer.ts';
 import { connectLocally, type Daemon, type Place } from '../processes/support.ts';
+import { unreviewed } from '../support/unreviewed.ts';
 import { startInspected } from './nodes.ts';
 
 const actor = { kind: 'program', id: 'test', display: 'test' } as const;
@@ -129,9 +131,10 @@ async function foundFleet(dataDir: string, sites: readonly PayloadSigner[]): Pro
   store.close();
   const set = recipes.map((recipe) => ({ ...recipe, on: 'sites' }));
   const change = { ...shared.change, set, groups: [{ name: 'sites', add, remove: [] }] };
+  const own = siteSettings(add, 1);
   await execute(dataDir, [
-    { type: 'change', accept: ['holding'], ...shared, change },
-    { type: 'change', accept: ['holding'], ...siteSettings(add, 1) },
+    { type: 'change', accept: ['holding'], ...shared, change: unreviewed(change) },
+    { type: 'change', accept: ['holding'], ...own, change: unreviewed(own.change) },
   ]);
 }
 
